@@ -152,7 +152,8 @@ func (e *Execution) Result(i int) *Value {
 // earlier returns the last matching execution before e in the same call, or nil.
 func (e *Execution) earlier(matches func(*Execution) bool) *Execution {
 	for range maxLookBack {
-		if e = e.inCall.Execution(); e == nil || matches(e) {
+		e = e.inCall.Execution()
+		if e == nil || matches(e) {
 			return e
 		}
 	}

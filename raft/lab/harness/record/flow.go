@@ -36,7 +36,8 @@ func (r *Recording) addValue(e *Execution, o *Operand, data any) *Value {
 	}
 	v, n := values.add()
 	*v = Value{Operand: o, Ref: Ref{e.ID, n}, Data: data, previous: e.lastValue}
-	if e.lastValue = n; n > maxKept && n%(maxKept/4) == 0 {
+	e.lastValue = n
+	if n > maxKept && n%(maxKept/4) == 0 {
 		r.forget()
 	}
 	return v
@@ -44,7 +45,8 @@ func (r *Recording) addValue(e *Execution, o *Operand, data any) *Value {
 
 // copyFrom notes that v is a copy of another value.
 func (v *Value) copyFrom(source Ref) {
-	if v.source = source; source.Value() != nil {
+	v.source = source
+	if source.Value() != nil {
 		v.fields = source.Value().fields
 	}
 }
@@ -84,7 +86,8 @@ func (f *File) Read(operand int, root, data any) {
 			r.offers[channel] = append(offers[max(0, len(offers)-maxOffers):], v.Ref)
 		}
 		if outcome, ok := data.(bool); ok && o.Parent == nil && e.isCondition {
-			if e.branch = 1; outcome {
+			e.branch = 1
+			if outcome {
 				e.branch = 0
 			}
 		}
@@ -194,7 +197,8 @@ func (r *Recording) received(channel *Value, data any) Ref {
 		}
 		source := Ref{ID: e.ID}
 		if sent := e.ValueOf(to.Parent.Children[1]); sent != nil {
-			if source = sent.Ref; data != (unknown{}) && !reflect.DeepEqual(sent.Data, data) {
+			source = sent.Ref
+			if data != (unknown{}) && !reflect.DeepEqual(sent.Data, data) {
 				continue
 			}
 		}
@@ -221,7 +225,8 @@ func (g *goroutine) resultOf(e *Execution, call *Operand, i int) Ref {
 	if g.returnedTo != nil && g.returnedTo != call {
 		return Ref{}
 	}
-	if g.returnedTo = call; last.Result(i) != nil {
+	g.returnedTo = call
+	if last.Result(i) != nil {
 		return last.Result(i).Ref
 	}
 	return Ref{ID: last.ID}
@@ -238,7 +243,8 @@ func (r *Recording) bind(g *goroutine, e *Execution, params []any) {
 		v := r.addValue(e, e.roots[i], variable.Interface())
 		r.store(cellOf(variable), v)
 		if g.request.ID != 0 && len(g.frames) == 1 {
-			if r.storeBehind(v.Data, v); v.arg == 0 {
+			r.storeBehind(v.Data, v)
+			if v.arg == 0 {
 				v.copyFrom(g.request)
 			}
 		} else if argument := caller.argument(name, v.arg); argument != nil {

@@ -160,7 +160,8 @@ func (f *File) Enter(site int, server any, params ...any) {
 		f.entered = true
 		outer := g.top()
 		if outer.Stack == nil {
-			if g.stepEnded, outer.line = true, g.request.ID; g.origin != nil {
+			g.stepEnded, outer.line = true, g.request.ID
+			if g.origin != nil {
 				outer.line = g.origin.ID
 			}
 		}
@@ -188,7 +189,8 @@ func (f *File) At(site int) bool {
 			return
 		}
 		e := r.reach(g, &f.sites[site])
-		if g.setInherited(c); e.Sends {
+		g.setInherited(c)
+		if e.Sends {
 			g.step.addToServer()
 		}
 	})
@@ -213,7 +215,8 @@ var OnPanic func(server string, value any)
 func (f *File) Exit() {
 	catches := true // stays true if the recording has stopped, because the hook then does not run
 	hookAs(func(r *Recording, g *goroutine, c caller) {
-		if catches = false; len(g.frames) == 0 {
+		catches = false
+		if len(g.frames) == 0 {
 			return
 		}
 		g.returned, g.returnedTo = g.top().line, nil
@@ -245,7 +248,8 @@ func printed(text string) {
 		step := r.stepOf(g)
 		step.addToServer()
 		for line := range strings.Lines(text) {
-			if line = strings.TrimSpace(line); line != "" && len(step.Printed) < maxPrinted {
+			line = strings.TrimSpace(line)
+			if line != "" && len(step.Printed) < maxPrinted {
 				step.Printed = append(step.Printed, strings.ToValidUTF8(line[:min(len(line), maxLine)], ""))
 			}
 		}

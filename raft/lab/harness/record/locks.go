@@ -185,7 +185,8 @@ func (r *Recording) Blockages(atLeast time.Duration) (all []Blockage) {
 		h, g := l.holds[0], l.holds[0].by
 		b := Blockage{Server: l.owner.server, Taken: h.taken, Since: h.since, Holder: g.line(g.step),
 			Twice: g.waitsFor == l, Locking: g.waitsFor != nil}
-		if b.Returned = h.left.Stack != nil; b.Returned {
+		b.Returned = h.left.Stack != nil
+		if b.Returned {
 			b.Holder = h.left
 		}
 		for _, waiter := range l.waiters {

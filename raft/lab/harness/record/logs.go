@@ -56,7 +56,8 @@ func (p *printer) logOf(v reflect.Value) *Log {
 	for i := range v.Len() {
 		term := 0
 		if entry := reflect.Indirect(v.Index(i)); entry.IsValid() {
-			if term = int(sizeOf(entry.Field(fields.term))); fields.index >= 0 {
+			term = int(sizeOf(entry.Field(fields.term)))
+			if fields.index >= 0 {
 				log.LastIndex = int(sizeOf(entry.Field(fields.index)))
 			}
 		}
@@ -72,7 +73,8 @@ func (p *printer) logOf(v reflect.Value) *Log {
 // TermAt returns the term of the entry at a position of the slice, or -1 if there is none. l may be nil.
 func (l *Log) TermAt(position int) int {
 	for i := 0; l != nil && i < len(l.Runs) && position >= 0; i++ {
-		if position -= l.Runs[i][1]; position < 0 {
+		position -= l.Runs[i][1]
+		if position < 0 {
 			return l.Runs[i][0]
 		}
 	}

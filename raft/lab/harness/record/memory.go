@@ -116,7 +116,8 @@ func (r *Recording) locate(e *Execution, o *Operand, root any) (l location) {
 				a.in, a.index = t, field.Index
 			}
 			for _, field := range a.index {
-				if r.dereference(&l); l.value.IsValid() {
+				r.dereference(&l)
+				if l.value.IsValid() {
 					r.enterField(&l, field)
 				}
 			}
@@ -173,7 +174,8 @@ func exported(v reflect.Value) reflect.Value {
 type unknown struct{}
 
 func copyOf(v reflect.Value) any {
-	if v = exported(v); v.IsValid() && v.CanInterface() {
+	v = exported(v)
+	if v.IsValid() && v.CanInterface() {
 		return v.Interface()
 	}
 	return unknown{}

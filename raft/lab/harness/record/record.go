@@ -137,7 +137,8 @@ func Start(until time.Duration) {
 	runtime.GOMAXPROCS(1)
 	timeSlice = 250 * time.Millisecond
 	debug.SetGCPercent(-1)
-	if debug.SetMemoryLimit(maxMemory); runtime.GOARCH == "wasm" {
+	debug.SetMemoryLimit(maxMemory)
+	if runtime.GOARCH == "wasm" {
 		debug.SetMemoryLimit(maxPageMemory)
 	}
 	inspect(&Recording{Until: until}, func(r *Recording, _ caller) {
@@ -200,7 +201,8 @@ func inspect(r *Recording, f func(*Recording, caller)) {
 		r.mu.Unlock()
 		hooks.rejoin(bubble)
 	}()
-	if r.seq++; bubble != nil && !r.epoch.IsZero() && !r.stopped {
+	r.seq++
+	if bubble != nil && !r.epoch.IsZero() && !r.stopped {
 		if elapsed := time.Duration(now - r.epoch.UnixNano()); r.Until == 0 || elapsed <= r.Until {
 			r.now = elapsed
 		} else {
@@ -250,7 +252,8 @@ func BeginStep() (m Mark) {
 // Panicked notes that the calling goroutine is panicking.
 func Panicked() {
 	hook(func(r *Recording, g *goroutine) {
-		if r.HasPanicked = true; r.Panic == nil && g.last != nil {
+		r.HasPanicked = true
+		if r.Panic == nil && g.last != nil {
 			stack, line := panicking()
 			if stack == nil {
 				stack, line = g.last, g.last.Line

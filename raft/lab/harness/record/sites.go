@@ -146,7 +146,8 @@ func panicking() (stack *Stack, line int) {
 	frames := runtime.CallersFrames(calls[:runtime.Callers(0, calls[:])])
 	for more := true; more; {
 		var frame runtime.Frame
-		if frame, more = frames.Next(); frame.Function == "runtime.gopanic" {
+		frame, more = frames.Next()
+		if frame.Function == "runtime.gopanic" {
 			sites = nil
 		}
 		found := Sites(func(s *Site) bool {

@@ -102,7 +102,8 @@ func (p *printer) typeOf(t reflect.Type) typeInfo {
 	default:
 		info.isData = true
 	}
-	if info.isRaft = isRaft(t); p.types == nil {
+	info.isRaft = isRaft(t)
+	if p.types == nil {
 		p.types = map[reflect.Type]typeInfo{}
 	}
 	p.types[t] = info
@@ -184,7 +185,8 @@ func (p *printer) list(v reflect.Value, depth int) {
 	if v.Kind() == reflect.Array && v.Len() <= maxKeys { // show a small array in full, such as one indexed by shard
 		first = 0
 	}
-	if p.add("["); first > 0 {
+	p.add("[")
+	if first > 0 {
 		p.count(first, " more")
 	}
 	for i := first; i < v.Len(); i++ {
@@ -229,7 +231,8 @@ func (p *printer) fields(v reflect.Value, depth int) bool {
 	named := start == 0 && !p.epoch.IsZero() // in a nested struct, field names would take too much room
 	for i := range v.NumField() {
 		end := len(p.buf)
-		if p.add(" "); named {
+		p.add(" ")
+		if named {
 			p.add(v.Type().Field(i).Name + ":")
 		}
 		if !p.value(v.Field(i), depth) {

@@ -100,7 +100,8 @@ func (r *Recording) workOn(g *goroutine, pointer any) {
 	if o.server != nil {
 		return
 	}
-	if o.server = r.labeled(isClerk); o.server == nil {
+	o.server = r.labeled(isClerk)
+	if o.server == nil {
 		return
 	}
 	// A course's tester labels a goroutine only while it is in the Raft's Make, so an rsm takes the server of its Raft.
@@ -198,7 +199,8 @@ func (c *comparison) split(n *node, t reflect.Type) {
 		c.set(&n.children[i], nil, 0)
 		c.split(&n.children[i], nil)
 	}
-	if n.fieldsOf, n.children = t, nil; t == nil {
+	n.fieldsOf, n.children = t, nil
+	if t == nil {
 		return
 	}
 	if t.Kind() == reflect.Array {

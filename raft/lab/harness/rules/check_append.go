@@ -44,7 +44,8 @@ func (k *appendChecker) checkClaim(c *call, id entryID) {
 func (k *appendChecker) onElection(c *call, s *server) {
 	k.checkClaim(c, c.logPosition())
 	promised := s.log.lastPromised()
-	if k.candidatesReportLogs = k.candidatesReportLogs || c.index > 0; !k.candidatesReportLogs && s.starts == 1 {
+	k.candidatesReportLogs = k.candidatesReportLogs || c.index > 0
+	if !k.candidatesReportLogs && s.starts == 1 {
 		return // the student may not fill in these fields yet
 	}
 	if c.logTerm >= c.term && !s.mayHave(c.logPosition()) {
@@ -93,7 +94,8 @@ func (k *appendChecker) onDelivered(c *call, s *server) {
 	}
 	c.overtaken = c.sentAt < k.newestSentAt[s.id]
 	k.newestSentAt[s.id] = max(k.newestSentAt[s.id], c.sentAt)
-	if s.lastContact = k.now; c.term > s.heardLeader.term {
+	s.lastContact = k.now
+	if c.term > s.heardLeader.term {
 		s.heardLeader = termAt{c.term, k.now}
 	}
 }
@@ -166,7 +168,10 @@ func (k *appendChecker) checkAcceptance(c *call, s *server) {
 		if c.index < s.acked.index {
 			s.shortOfAcked = c
 		}
-	} else if c.unverified = c.index > s.log.base && !s.log.has(prev); c.unverified {
+		return
+	}
+	c.unverified = c.index > s.log.base && !s.log.has(prev)
+	if c.unverified {
 		s.log.truncateFrom(c.index, k.now)
 	} else {
 		k.acknowledge(c, s)
@@ -224,7 +229,8 @@ func (k *appendChecker) deferViolation(c *call, rule Rule, format string, args .
 // the follower to have before this reply.
 func (k *appendChecker) onReply(c *call, known entryID) {
 	awaiting, rejected := &k.awaiting[c.from][c.to], &k.rejected[c.from][c.to]
-	if *awaiting = nil; len(c.entries) > 0 && known.olderThan(c.lastEntry()) {
+	*awaiting = nil
+	if len(c.entries) > 0 && known.olderThan(c.lastEntry()) {
 		*awaiting = c
 	}
 	if old := *rejected; c.reply.yes {

@@ -52,7 +52,8 @@ func (k *backtrackChecker) onReply(c *call) {
 		b.repeats, b.since = 0, k.now
 	}
 	b.term, b.index = c.term, c.index
-	if b.repeats++; b.repeats >= maxRepeats && k.now-b.since > reactionTime {
+	b.repeats++
+	if b.repeats >= maxRepeats && k.now-b.since > reactionTime {
 		if old := k.appendChecker.rejected[c.from][c.to]; old != nil {
 			k.add(old.deferred...)
 		}

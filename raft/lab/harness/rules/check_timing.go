@@ -35,7 +35,8 @@ func (k *timingChecker) onSent(c *call) {
 	if k.now-link.windowStart >= time.Second {
 		link.windowStart, link.heartbeats = k.now, 0
 	}
-	if link.heartbeats++; link.heartbeats == maxHeartbeats+1 {
+	link.heartbeats++
+	if link.heartbeats == maxHeartbeats+1 {
 		k.suspect(TooManyHeartbeats, assumeNothing, c.from, "sent %d heartbeats to server %d in %s",
 			link.heartbeats, c.to, millis(k.now-link.windowStart))
 	}

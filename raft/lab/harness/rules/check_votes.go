@@ -65,7 +65,8 @@ func (k *voteChecker) checkReplyTerm(c *call, s *server) {
 	// Count replies whose term is one above the highest term that s has seen. Skip candidates, which may increment
 	// their term for another reason, for example after losing an election.
 	if c.reply.term == c.term+1 && c.term == s.heard.term && c.term > s.campaignTerm {
-		if k.inventedTerms++; k.inventedTerms >= maxInventedTerms {
+		k.inventedTerms++
+		if k.inventedTerms >= maxInventedTerms {
 			k.suspect(TermNotAdopted, assumeNothing, s.id,
 				"replied to a request of term %d with term %d; it had neither received that term nor asked for votes in it",
 				c.term, c.reply.term)

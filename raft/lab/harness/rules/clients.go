@@ -130,7 +130,8 @@ func (t *Timeline) merge(added []mergedEvent) (proof []int) {
 	newIndex := make([]int, len(t.Events))
 	t.Events = make([]TimelineEvent, len(merged))
 	for i, e := range merged {
-		if t.Events[i] = e.TimelineEvent; e.isEvidence {
+		t.Events[i] = e.TimelineEvent
+		if e.isEvidence {
 			proof = append(proof, i)
 		} else if e.oldIndex >= 0 {
 			newIndex[e.oldIndex] = i

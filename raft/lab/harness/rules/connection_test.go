@@ -42,7 +42,8 @@ func TestElectionProblemBeforeAStableLeaderExplainsNoStall(t *testing.T) {
 			if slices.Contains(possibleCauses(p.Explain(NoAgreement)), rule) {
 				t.Errorf("%s explains a stall under a later, stable leader", rule)
 			}
-			if p.observe(occur); !slices.Contains(possibleCauses(p.Explain(NoAgreement)), rule) {
+			p.observe(occur)
+			if !slices.Contains(possibleCauses(p.Explain(NoAgreement)), rule) {
 				t.Errorf("%s does not explain a stall although it continues", rule)
 			}
 		})
@@ -56,7 +57,8 @@ func TestProblemUnderTheLastLeaderExplainsNoStallWithoutALeader(t *testing.T) {
 			p.observe(func() { p.suspect(rule, assumeNothing, 1, "did something once") })
 			p.lead(0, 1, time.Second)
 			time.Sleep(5 * time.Second)
-			if p.save(0); catalog[rule].explains[NoLeader] == 0 {
+			p.save(0)
+			if catalog[rule].explains[NoLeader] == 0 {
 				p.observe(func() { p.suspect(rule, assumeNothing, 1, "did it again") })
 			}
 			for _, kind := range []Kind{NoLeader, NoAgreement} {
@@ -86,7 +88,8 @@ func TestLoserThatIncreasesItsTermHasAdoptedNoWrongTerm(t *testing.T) {
 	for campaigned, accused := range map[bool]bool{false: true, true: false} {
 		inScenario(t, func(t *testing.T, p *scenario) {
 			for term := 1; term < 2*maxInventedTerms; term += 2 {
-				if p.elect(0, term); campaigned {
+				p.elect(0, term)
+				if campaigned {
 					p.rpc(2, 1, "RequestVote", voteArgs{term, 2, 0, 0}, &voteReply{term, false})
 				}
 				p.rpc(0, 2, "AppendEntries", appendArgs{Term: term}, &appendReply{term + 1, false})

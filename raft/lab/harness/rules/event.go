@@ -173,7 +173,8 @@ func (l *eventLog) forDisplay() []event {
 	events := make([]event, len(l.ring))
 	for i := range events {
 		e := &events[i]
-		if *e = *l.at(l.first() + i); l.termShift == 0 {
+		*e = *l.at(l.first() + i)
+		if l.termShift == 0 {
 			continue
 		}
 		if e.kind == stateSeen || e.kind == started {

@@ -213,7 +213,8 @@ func intField(v reflect.Value, field int) int {
 
 // hasBytes reports whether a field is a non-empty []byte, or a struct that contains one.
 func hasBytes(v reflect.Value) bool {
-	if v = reflect.Indirect(v); v.Kind() == reflect.Struct {
+	v = reflect.Indirect(v)
+	if v.Kind() == reflect.Struct {
 		for _, field := range v.Fields() {
 			if field.Kind() == reflect.Slice && hasBytes(field) {
 				return true

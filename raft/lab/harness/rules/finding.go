@@ -199,7 +199,8 @@ func (r *reporter) promote(f *Finding) {
 
 // confirm marks assumptions as true, unless they have been refuted.
 func (r *reporter) confirm(a assumptions) {
-	if a &^= r.refuted | r.confirmed; a != 0 {
+	a &^= r.refuted | r.confirmed
+	if a != 0 {
 		r.confirmed |= a
 		for i := range r.findings {
 			r.promote(&r.findings[i])
@@ -209,7 +210,8 @@ func (r *reporter) confirm(a assumptions) {
 
 // refute marks assumptions as false, unless they have been confirmed.
 func (r *reporter) refute(a assumptions) {
-	if a &^= r.confirmed; a&^r.refuted != 0 {
+	a &^= r.confirmed
+	if a&^r.refuted != 0 {
 		r.refuted |= a
 		r.findings = slices.DeleteFunc(r.findings, func(f Finding) bool { return !f.Certain && f.assumes&a != 0 })
 	}

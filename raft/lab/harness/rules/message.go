@@ -170,7 +170,8 @@ func readReply(result any, termShift int) (r reply) {
 	if l.term >= 0 {
 		r.term = intField(v, l.term) + termShift
 	}
-	if r.opaque = l.success < 0; !r.opaque {
+	r.opaque = l.success < 0
+	if !r.opaque {
 		r.yes = v.Field(l.success).Bool() != l.negated
 		r.no = !r.yes
 	}

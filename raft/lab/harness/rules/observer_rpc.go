@@ -103,7 +103,8 @@ func (o *Observer) onElection(c *call, s *server) {
 	} else { // the request may have been delayed until after s heard of the term, so its timing says nothing
 		s.timer.maybeResetAt = o.now
 	}
-	if o.onTermReceived(s, c.term); o.confirmed&assumeVotes != 0 {
+	o.onTermReceived(s, c.term)
+	if o.confirmed&assumeVotes != 0 {
 		o.onTermAdopted(s, c.term)
 	}
 	if c.hasLog {

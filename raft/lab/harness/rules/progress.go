@@ -111,7 +111,8 @@ func (p progress) keepLeaders(kind Kind) (last *Finding) {
 		}
 		p.recent, begin = p.history[begin:i], i
 		if f := p.stayLeader(); f != nil {
-			if periods++; periods >= minPeriods {
+			periods++
+			if periods >= minPeriods {
 				last = f
 			}
 		}

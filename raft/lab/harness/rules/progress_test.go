@@ -45,7 +45,8 @@ func TestEveryStallHasItsFirstMissingStep(t *testing.T) {
 				p.SetConnected(id, true)
 			}
 			for i, step := range steps[:taken] {
-				if step.take(p); i >= 2 { // correct rejections of stale requests change nothing
+				step.take(p)
+				if i >= 2 { // correct rejections of stale requests change nothing
 					p.rpc(0, 1, "RequestVote", &voteArgs{Term: 1}, &voteReply{2, false})
 				}
 			}
@@ -89,7 +90,8 @@ func TestEveryUnappliedCommandHasADiagnosis(t *testing.T) {
 					happen(p)
 				}
 			}
-			if p.Stop(); p.Explain(NoAgreement).Diagnosis == nil {
+			p.Stop()
+			if p.Explain(NoAgreement).Diagnosis == nil {
 				t.Errorf("no diagnosis after the events %06b", subset)
 			}
 		})

@@ -293,7 +293,8 @@ func (b *recordingBuilder) insert(t *Timeline, steps []*record.Step, events []ev
 		}
 		at := s.At
 		if next > 0 {
-			if copyUntil(ends[next-1]); at < events[next-1].at+instant {
+			copyUntil(ends[next-1])
+			if at < events[next-1].at+instant {
 				at = events[next-1].at
 			}
 		}
@@ -336,14 +337,16 @@ func (b *recordingBuilder) linkRemarks(e TimelineEvent) {
 			remarks = append(remarks, i)
 		}
 	}
-	if delete(e, "remarks"); remarks != nil {
+	delete(e, "remarks")
+	if remarks != nil {
 		e["remarks"] = remarks
 	}
 }
 
 func (b *recordingBuilder) write(s *record.Server, w *record.Write) RecordedWrite {
 	out := RecordedWrite{At: milliseconds(w.At), Variable: b.variableIndex(s, w.Variable), Value: w.Value}
-	if out.Site, out.Line = b.siteIndex(w.Site), w.ID; w.Log != nil && b.isWriteOf(logVar)(w) {
+	out.Site, out.Line = b.siteIndex(w.Site), w.ID
+	if w.Log != nil && b.isWriteOf(logVar)(w) {
 		out.Runs = w.Log.Runs
 		if first, ok := b.firstIndex(int8(b.idOf(s)), max(w.Seq, w.Step.End)); ok {
 			out.First = &first

@@ -107,7 +107,8 @@ func (q *chainBuilder) answer(queries ...query) {
 
 // setChain fills in Chain, Code and Start from remarks in the order of their relevance.
 func (b *recordingBuilder) setChain(chain []Remark) {
-	if b.Chain, b.Code, b.Start = nil, nil, 0; len(chain) > 0 {
+	b.Chain, b.Code, b.Start = nil, nil, 0
+	if len(chain) > 0 {
 		b.Code, b.Start = chain[0].Code, chain[0].Line
 	}
 	for _, r := range chain {

@@ -29,7 +29,8 @@ func (q *chainBuilder) firstDeviation() (first *chainBuilder) {
 			continue
 		}
 		d := q.newChain(r.server, r.seq)
-		if d.addDeviation(r); len(d.chain) > 0 && (first == nil || d.chain[0].Line < first.chain[0].Line) {
+		d.addDeviation(r)
+		if len(d.chain) > 0 && (first == nil || d.chain[0].Line < first.chain[0].Line) {
 			first = d
 		}
 	}

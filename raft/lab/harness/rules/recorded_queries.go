@@ -143,7 +143,8 @@ func (q *chainBuilder) addField(e *event, position func(*layout) int) {
 		s, l := structOf(e.mark.Message.Value().Data)
 		text := q.recorded.TextOf(&record.Value{Data: s.Field(position(l)).Interface()})
 		r := q.add(line.Line, fmt.Sprintf("the message to S%d had %s %s", e.peer, fieldName(e, position), text))
-		if r.only, r.isPlace = v, v == nil; v != nil && v.Line > 0 {
+		r.only, r.isPlace = v, v == nil
+		if v != nil && v.Line > 0 {
 			r.Code.Line = v.Line
 		}
 		q.addBlocker(slices.DeleteFunc(line.Step.Executions(), func(c *record.Execution) bool { return c.ID < line.ID }),
@@ -214,7 +215,8 @@ func (q *chainBuilder) matches() bool {
 // rejected asks the follower why it rejected a request that matched its log. Any other rejection is correct, so the
 // question then goes to the leader.
 func rejected(q *chainBuilder) {
-	if misstatedLog(q); q.matches() {
+	misstatedLog(q)
+	if q.matches() {
 		refused(q)
 		return
 	}
@@ -260,7 +262,8 @@ func tookOffice(q *chainBuilder) {
 		q.addWrite(state)
 		return
 	}
-	switch q.consider(stateVar); q.event.kind {
+	q.consider(stateVar)
+	switch q.event.kind {
 	case started:
 		resultOf("Start")(q)
 	case sent:
@@ -400,7 +403,8 @@ func (q *chainBuilder) whyIdle(ran []*record.Execution, target siteFilter, due *
 	}
 	q.addWrite(due)
 	q.addLastHeld(ran, func(s *record.Site) bool { return last == nil && s.InFunction(waits) != nil })
-	if q.addStatement(last); len(q.chain) == 0 { // as in the skeleton, whose loop only sleeps
+	q.addStatement(last)
+	if len(q.chain) == 0 { // as in the skeleton, whose loop only sleeps
 		q.why(q.lastRan(func(e *record.Execution) bool { return waits(e.Site) }))
 	}
 	q.chain = append(q.chain, uncalled.chain...)

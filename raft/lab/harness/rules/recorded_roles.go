@@ -247,7 +247,8 @@ func (b *recordingBuilder) nameStates(name string) bool {
 				continue
 			}
 			if w := named(b.server(int(e.server)), name).Before(e.mark.Seq); w != nil {
-				if counts[w.Value]++; counts[w.Value] > counts[usual] {
+				counts[w.Value]++
+				if counts[w.Value] > counts[usual] {
 					usual = w.Value
 				}
 			}
@@ -326,7 +327,8 @@ func (b *recordingBuilder) findLogOffset() {
 			offsets = append(offsets, e.index-int(w.Size)+1-first)
 		}
 	}
-	if b.knowsOffset = len(slices.Compact(offsets)) == 1; b.knowsOffset {
+	b.knowsOffset = len(slices.Compact(offsets)) == 1
+	if b.knowsOffset {
 		b.logOffset = offsets[0]
 	}
 }

@@ -15,7 +15,8 @@ func (r *Recording) explainService(events []TimelineEvent, cause *Finding) {
 		return
 	}
 	r.replaceChain(events, func(q *chainBuilder) {
-		if q.addHandling(q.server(cause.Server), cause.Written); len(q.chain) == 0 {
+		q.addHandling(q.server(cause.Server), cause.Written)
+		if len(q.chain) == 0 {
 			q.addLastStep(func(s *record.Step) bool {
 				lane := q.laneOf(s.Server)
 				return (lane == cause.Server || cause.Server < 0 && lane >= firstClientLane) &&

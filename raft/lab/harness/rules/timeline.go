@@ -98,11 +98,13 @@ func (c *cluster) inferTimeline(events []event, f *Finding, limit int, recorded 
 	var ends []int // the length of the timeline after each event from start on
 	for i := range events {
 		e := &events[i]
-		if end = e.at; !b.recording && i >= start {
+		end = e.at
+		if !b.recording && i >= start {
 			b.startRecording(e.at)
 		}
 		from := len(b.Events)
-		if b.convert(e, events[i+1:]); slices.Contains(evidence, i) {
+		b.convert(e, events[i+1:])
+		if slices.Contains(evidence, i) {
 			proof = append(proof, b.visibleEvent(from, e))
 		}
 		if b.recording {
