@@ -228,8 +228,7 @@ func (v *Value) Source() Ref {
 		if kept != nil && kept.Kind == Call && kept.Name == "append" && len(kept.Children) > 0 {
 			kept = kept.Ref.Execution().ValueOf(kept.Children[0])
 		}
-		if kept == nil || kept.Kind != Var && kept.Kind != prefix ||
-			sizeOf(reflect.ValueOf(kept.Data)) < int64(v.index) {
+		if kept == nil || kept.Kind != Var && kept.Kind != prefix || lenOf(reflect.ValueOf(kept.Data)) < int(v.index) {
 			break
 		}
 		source = kept.source

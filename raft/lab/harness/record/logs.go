@@ -56,9 +56,9 @@ func (p *printer) logOf(v reflect.Value) *Log {
 	for i := range v.Len() {
 		term := 0
 		if entry := reflect.Indirect(v.Index(i)); entry.IsValid() {
-			term = int(sizeOf(entry.Field(fields.term)))
+			term = int(intOf(entry.Field(fields.term)))
 			if fields.index >= 0 {
-				log.LastIndex = int(sizeOf(entry.Field(fields.index)))
+				log.LastIndex = int(intOf(entry.Field(fields.index)))
 			}
 		}
 		if i == 0 || p.runs[len(p.runs)-1][0] != term {

@@ -64,7 +64,7 @@ func (r *Recording) enterField(l *location, i int) {
 }
 
 func (r *Recording) enterElement(l *location, index reflect.Value) {
-	v, i := l.value, sizeOf(index)
+	v, i := l.value, intOf(index)
 	if s := values.at(l.written); v.Kind() != reflect.Array && (s == nil || s.Kind != Update) {
 		l.written = 0 // assigning a slice or a map leaves its elements alone, unlike sorting it
 	}

@@ -116,8 +116,14 @@ func NewFile(name, sites, operands string) *File {
 
 // Sites returns the matching sites, whether they ran or not. It leaves out the packages in which nothing ran.
 func Sites(matches func(*Site) bool) (found []*Site) {
+	var entered []string
 	for _, f := range files {
-		if !slices.ContainsFunc(files, func(other *File) bool { return other.entered && other.folder == f.folder }) {
+		if f.entered {
+			entered = append(entered, f.folder)
+		}
+	}
+	for _, f := range files {
+		if !slices.Contains(entered, f.folder) {
 			continue
 		}
 		for i := range f.sites {

@@ -31,7 +31,7 @@ var constants []constant
 // Constant registers the name of an integer constant of the student's own type, during initialization.
 func Constant(name string, value any) {
 	if v := reflect.ValueOf(value); v.Type().PkgPath() != "" && (v.CanInt() || v.CanUint()) {
-		constants = append(constants, constant{v.Type(), sizeOf(v), name})
+		constants = append(constants, constant{v.Type(), intOf(v), name})
 	}
 }
 
@@ -161,7 +161,7 @@ func (p *printer) value(v reflect.Value, depth int) bool {
 
 func (p *printer) integer(v reflect.Value) {
 	for _, c := range constants {
-		if c.of == v.Type() && c.value == sizeOf(v) {
+		if c.of == v.Type() && c.value == intOf(v) {
 			p.add(c.name)
 			return
 		}

@@ -29,8 +29,8 @@ type Write struct {
 	Variable *Variable
 	// Value is the new value as text. It is empty if the variable no longer exists, for example behind a nil pointer.
 	Value string
-	// Size is the new value of an integer, or the new length of a slice.
-	Size int64
+	// Int is the new value if the variable is an integer, and Len the new length if it is a slice or a map.
+	Int, Len int
 	// Log is set if the variable is a slice of log entries.
 	Log *Log
 	At  time.Duration
@@ -141,7 +141,7 @@ func (c *comparison) visit(n *node, v reflect.Value, depth int) {
 	inner, text := v, ""
 	for (inner.Kind() == reflect.Pointer || inner.Kind() == reflect.Interface) && !inner.IsNil() {
 		if depth > 0 && inner.Kind() == reflect.Pointer && c.isServer(inner) {
-			c.set(n, nil, 0)
+			c.set(n, nil, reflect.Value{})
 			c.split(n, nil)
 			return
 		}
@@ -151,7 +151,7 @@ func (c *comparison) visit(n *node, v reflect.Value, depth int) {
 		c.split(n, inner.Type()) // one variable per element, for example per shard
 		for i := range n.children {
 			if text, ok := c.values.format(inner.Index(i)); ok {
-				c.set(&n.children[i], text, 0)
+				c.set(&n.children[i], text, reflect.Value{})
 			}
 		}
 		return
@@ -159,7 +159,7 @@ func (c *comparison) visit(n *node, v reflect.Value, depth int) {
 	if inner.Kind() != reflect.Struct || depth == maxNesting || !c.values.typeOf(inner.Type()).isStudents {
 		c.split(n, nil)
 		if text, ok := c.values.format(v); ok {
-			c.set(n, text, sizeOf(inner))
+			c.set(n, text, inner)
 			c.describe(n, v, inner)
 		}
 		return
@@ -167,7 +167,7 @@ func (c *comparison) visit(n *node, v reflect.Value, depth int) {
 	if v.Kind() == reflect.Interface { // the dynamic type may itself be state, for example one type per role
 		text = inner.Type().Name()
 	}
-	c.set(n, []byte(text), 0)
+	c.set(n, []byte(text), reflect.Value{})
 	c.split(n, inner.Type())
 	for i := range n.children {
 		c.visit(&n.children[i], inner.Field(i), depth+1)
@@ -196,7 +196,7 @@ func (c *comparison) split(n *node, t reflect.Type) {
 		return
 	}
 	for i := range n.children {
-		c.set(&n.children[i], nil, 0)
+		c.set(&n.children[i], nil, reflect.Value{})
 		c.split(&n.children[i], nil)
 	}
 	n.fieldsOf, n.children = t, nil
@@ -214,8 +214,9 @@ func (c *comparison) split(n *node, t reflect.Type) {
 	}
 }
 
-// set records a write if text is not the variable's last value.
-func (c *comparison) set(n *node, text []byte, size int64) {
+// set records a write if text is not the variable's last value. value is the zero Value unless the write needs its
+// number or length.
+func (c *comparison) set(n *node, text []byte, value reflect.Value) {
 	if n.variable == nil && len(text) == 0 {
 		return
 	}
@@ -227,7 +228,8 @@ func (c *comparison) set(n *node, text []byte, size int64) {
 		return
 	}
 	step := c.stepOf(c.g)
-	v.Last = &Write{c.g.line(step), v, string(text), size, nil, c.now, c.seq, c.initial, v.Last}
+	v.Last = &Write{Line: c.g.line(step), Variable: v, Value: string(text), Int: int(intOf(value)), Len: lenOf(value),
+		At: c.now, Seq: c.seq, Initial: c.initial, Previous: v.Last}
 	step.Writes = append(step.Writes, v.Last)
 	step.addToServer()
 }
@@ -243,14 +245,21 @@ func (c *comparison) variableNamed(name string) *Variable {
 	return (*all)[i]
 }
 
-func sizeOf(v reflect.Value) int64 {
+// intOf returns the value of an integer, or 0.
+func intOf(v reflect.Value) int64 {
 	switch {
 	case v.CanInt():
 		return v.Int()
 	case v.CanUint():
 		return int64(v.Uint())
-	case v.Kind() == reflect.Slice || v.Kind() == reflect.Map:
-		return int64(v.Len())
+	}
+	return 0
+}
+
+// lenOf returns the length of a slice or a map, or 0.
+func lenOf(v reflect.Value) int {
+	if v.Kind() == reflect.Slice || v.Kind() == reflect.Map {
+		return v.Len()
 	}
 	return 0
 }

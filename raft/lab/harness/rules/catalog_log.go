@@ -222,7 +222,7 @@ var StartIndex = define("wrong-start-index", ruleInfo{
 	hint2:     "Indexes start at 1. After a snapshot, your slice starts at a later index.",
 	explains:  ranks{NoAgreement: 11, BadState: 2},
 	evidence: []evidenceFunc{func(trigger, e *event) bool {
-		return e.server == trigger.server && e.kind == started && e.label == trigger.label
+		return e.server == trigger.server && e.kind == started && e.command == trigger.command
 	}},
 })
 
@@ -282,7 +282,7 @@ var SnapshotLost = define("snapshot-lost", ruleInfo{
 	certain:   true,
 	explains:  ranks{ApplyOrder: 2, NoAgreement: 6},
 	causes:    []Rule{AppliedGap},
-	evidence:  []evidenceFunc{atSameServer(func(e *event) bool { return e.kind == saved && !e.flag })},
+	evidence:  []evidenceFunc{atSameServer(func(e *event) bool { return e.kind == saved && !e.hasSnapshot })},
 })
 
 var LogNotCompacted = define("log-not-compacted", ruleInfo{

@@ -37,7 +37,7 @@ func (k *appendChecker) checkClaim(c *call, id entryID) {
 	}
 	report(LogMisstated, assumeIndexes, s.id,
 		"sent %v of term %d that names an entry of term %d at index %d; it had acknowledged no such entry",
-		c.kind, c.term, id.term, id.index-c.shift)
+		c.kind, c.term, id.term, c.numbering.toOwn(id.index))
 }
 
 // onElection compares the log that a candidate reports with the entries it has acknowledged, and updates the model.
@@ -215,7 +215,7 @@ func (k *appendChecker) checkRejection(c *call, s *server) {
 	rule := cmp.Or(truncationRule(s.shortOfAcked), AcknowledgedLost)
 	k.deferViolation(c, rule, "rejected AppendEntries from server %d with prevLogIndex %d%s; "+
 		"it had acknowledged that index at %s in the same term %d",
-		c.from, c.index-c.shift, truncationCauses[rule], seconds(s.ackedAt), c.term)
+		c.from, c.ownIndex(), truncationCauses[rule], seconds(s.ackedAt), c.term)
 }
 
 // deferViolation attaches a violation to a call instead of reporting it, because some Rafts put the real outcome of a

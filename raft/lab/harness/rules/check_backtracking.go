@@ -58,11 +58,11 @@ func (k *backtrackChecker) onReply(c *call) {
 			k.add(old.deferred...)
 		}
 		k.suspect(NoBackup, assumeAcks, c.from, "repeated a prevLogIndex to server %d; "+
-			"its AppendEntries of term %d with prevLogIndex %d was rejected %d times", c.to, c.term, c.index-c.shift, b.repeats)
+			"its AppendEntries of term %d with prevLogIndex %d was rejected %d times", c.to, c.term, c.ownIndex(), b.repeats)
 	}
 	if b.singleSteps >= maxSingleSteps {
 		k.suspect(SlowBackup, assumeIndexes|assumeAcks, c.from, "lowered prevLogIndex for server %d one entry at a time; "+
-			"as leader of term %d, it took %d steps to reach index %d", c.to, c.term, b.singleSteps, c.index-c.shift)
+			"as leader of term %d, it took %d steps to reach index %d", c.to, c.term, b.singleSteps, c.ownIndex())
 	}
 }
 

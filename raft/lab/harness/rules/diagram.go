@@ -23,25 +23,25 @@ func (e *event) text() string {
 	case lost:
 		return fmt.Sprintf("×%d %v: %v", e.peer, e.args.kind, e.why)
 	case started:
-		return fmt.Sprintf("Start %s = %d:T%d", e.label, e.index, e.term)
+		return fmt.Sprintf("Start %s = %d:T%d", e.command, e.index, e.term)
 	case applied:
-		return fmt.Sprintf("applies %d: %s", e.index, e.label)
+		return fmt.Sprintf("applies %d: %s", e.index, e.command)
 	case snapshotApplied:
 		return fmt.Sprintf("applies snapshot %d", e.index)
 	case snapshotTaken:
 		return fmt.Sprintf("Snapshot(%d)", e.index)
 	case stateSeen:
-		if e.flag {
+		if e.isLeader {
 			return fmt.Sprintf("leads T%d", e.term)
 		}
 		return fmt.Sprintf("not leader T%d", e.term)
 	case saved:
-		if e.flag {
-			return fmt.Sprintf("saves %d bytes, snapshot", e.index)
+		if e.hasSnapshot {
+			return fmt.Sprintf("saves %d bytes, snapshot", e.stateSize)
 		}
-		return fmt.Sprintf("saves %d bytes, no snapshot", e.index)
+		return fmt.Sprintf("saves %d bytes, no snapshot", e.stateSize)
 	case noted:
-		return e.label
+		return e.note
 	}
 	return eventLabels[e.kind]
 }
@@ -52,32 +52,32 @@ var eventLabels = map[eventKind]string{
 
 func (e *event) rpcText() string {
 	a := e.args
-	a.index, a.commit = a.index-a.shift, a.commit-a.shift
+	index := a.ownIndex()
 	switch {
 	case e.is(sent, requestVote) && a.hasLog:
-		return fmt.Sprintf("T%d vote? %d:T%d", a.term, a.index, a.rawTerm)
+		return fmt.Sprintf("T%d vote? %d:T%d", a.term, index, a.rawTerm)
 	case e.is(sent, appendEntries) && a.hasLog:
-		return fmt.Sprintf("T%d %d:T%d+%d c%d", a.term, a.index, a.rawTerm, a.count, a.commit)
+		return fmt.Sprintf("T%d %d:T%d+%d c%d", a.term, index, a.rawTerm, a.count, a.ownCommit())
 	case e.is(sent, installSnapshot):
-		return fmt.Sprintf("T%d snapshot %d:T%d", a.term, a.index, a.rawTerm)
+		return fmt.Sprintf("T%d snapshot %d:T%d", a.term, index, a.rawTerm)
 	case e.kind == sent:
 		return fmt.Sprintf("T%d %v", a.term, a.kind)
 	case e.is(handled, requestVote):
 		return fmt.Sprintf("vote for %d T%d%s", e.peer, a.term, e.outcome("yes"))
 	case e.is(handled, appendEntries) && a.hasLog:
-		return fmt.Sprintf("%d's %d+%d T%d%s", e.peer, a.index, a.count, a.term, e.outcome("ok"))
+		return fmt.Sprintf("%d's %d+%d T%d%s", e.peer, index, a.count, a.term, e.outcome("ok"))
 	case e.is(handled, appendEntries):
 		return fmt.Sprintf("%d's append T%d%s", e.peer, a.term, e.outcome("ok"))
 	case e.is(handled, installSnapshot):
-		return fmt.Sprintf("%d's snapshot %d T%d%s", e.peer, a.index, a.term, e.outcome("ok"))
+		return fmt.Sprintf("%d's snapshot %d T%d%s", e.peer, index, a.term, e.outcome("ok"))
 	case e.kind == handled:
 		return fmt.Sprintf("%d's %v T%d", e.peer, a.kind, a.term)
 	case a.kind == requestVote:
 		return fmt.Sprintf("←%d vote T%d%s", e.peer, a.term, e.outcome("yes"))
 	case a.kind == appendEntries && e.reply.yes && a.hasLog:
-		return fmt.Sprintf("←%d has %d T%d", e.peer, a.index+a.count, a.term)
+		return fmt.Sprintf("←%d has %d T%d", e.peer, a.numbering.toOwn(a.lastIndex()), a.term)
 	case a.kind == appendEntries:
-		return fmt.Sprintf("←%d %d T%d%s", e.peer, a.index, a.term, e.outcome("ok"))
+		return fmt.Sprintf("←%d %d T%d%s", e.peer, index, a.term, e.outcome("ok"))
 	}
 	return fmt.Sprintf("←%d %v T%d%s", e.peer, e.args.kind, e.args.term, e.outcome("ok"))
 }
@@ -158,7 +158,7 @@ func diagramRows(events []event, servers, width int) (rows []string, commands ma
 		}
 		switch e.kind {
 		case started, applied:
-			commands[len(rows)] = e.label
+			commands[len(rows)] = e.command
 		case sent:
 			to := []string{strconv.Itoa(int(e.peer))}
 			for ; i+1 < len(events) && sameBroadcast(e, &events[i+1]); i++ {

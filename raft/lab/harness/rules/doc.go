@@ -23,12 +23,12 @@
 //
 // # Reading order
 //
-// Each file refers only to the files above it, except that the catalogs refer to each other. For an overview of how the
-// parts work together, see observer_rpc.go.
+// For an overview of how the parts work together, see observer_rpc.go. To repair a report, see the next section.
 //
 //	commands.go              short names for the test's commands
 //	code.go                  locations and variables in the student's code
 //	fields.go                finding fields by name in the student's structs
+//	numbering.go             the paper's indexes and the student's
 //	message.go               decoding requests and replies
 //	event.go                 events, and the log of the most recent ones
 //
@@ -58,10 +58,13 @@
 //	clients.go               client operations in a timeline
 //	recorded.go              the student's own variables and lines in a timeline, from package record
 //	recorded_roles.go        which of the student's variables are those of Figure 2
+//	recorded_indexes.go      the indexes in those variables
+//	recorded_search.go       finding executions and writes
 //	recorded_conditions.go   the conditions that guarded a line, or kept it from running
-//	recorded_chain.go        the procedure that chooses the lines behind a diagnosis; it calls the next two files
-//	recorded_queries.go      the question that each diagnosis asks
-//	recorded_deviations.go   the writes that differ from Figure 2, or that are missing
+//	recorded_chain.go        the procedure that chooses the lines behind a diagnosis
+//	recorded_queries*.go     the question that each diagnosis asks
+//	recorded_figure2.go      what Figure 2 prescribes for each variable
+//	recorded_deviations.go   the search for a write that differs from that, or that is missing
 //	recorded_locks.go        the holders of locks
 //	recorded_submit.go       the calls of an rsm's Submit that do not return
 //	recorded_lines.go        the executed lines and their values, for the page
@@ -71,9 +74,18 @@
 //	observer.go              locking and the clock
 //	observer_rpc.go          dispatches the steps of RPCs to the model and the checkers
 //	observer_server.go       does the same for all other events
-//	progress.go              the first step of progress that did not happen
+//	progress*.go             the first step of progress that did not happen
 //	cause.go                 decides which finding, if any, is the cause of a failed test
 //	explain.go               the explanation of a failed test
+//
+// # Repairing a report
+//
+// Search for the words of the wrong sentence. A diagnosis with a rule comes from a checker, and cause.go chose it. One
+// with the label "Stalled" comes from a step in progress*.go, and firstMissingStep chose that.
+//
+// The line after "Code:" is the first remark that chainBuilder.answer collects. That is a deviation from Figure 2 if
+// firstDeviation finds one, as in "changed x from 1 to 0" or "x stayed 0". Otherwise it is the first remark of the
+// diagnosis's query, which queriesOf lists for a rule, and which a stall passes to progress.stalled.
 //
 // To add a rule, describe it in a catalog file, report it from a checker, and add a mutant that violates it to package
 // mutants. Package internal/variants checks that correct Rafts cause no findings.

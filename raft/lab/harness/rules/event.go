@@ -34,18 +34,24 @@ type event struct {
 	server, peer int8
 
 	// RPCs only:
-	call    uint64
-	args    request
-	entries []int // the terms of the delivered entries
-	reply   reply
-	why     labrpc.Reason
+	call       uint64
+	args       request
+	entries    []int // the terms of the delivered entries
+	reply      reply
+	why        labrpc.Reason // why the RPC was lost
+	wasHandled bool          // it was lost only after its request had been handled
 
-	flag  bool   // stateSeen: is leader; lost: the request was handled; saved: includes a snapshot
-	term  int    // stateSeen, started: the term; applied: a hash of the command, for the digest
-	index int    // the log index; saved: the size of the Raft state in bytes
-	label string // the name of a command, or the text of a note
-	code  stack  // the student's code that caused the event
-	mark  record.Mark
+	term        int    // the term that GetState or Start returned
+	isLeader    bool   // the other result of GetState
+	index       int    // the index that Start returned, that was applied, or at which a snapshot ends
+	command     string // the name of the command that was started or applied
+	commandHash int    // a hash of the applied command, for the digest
+	stateSize   int    // the size of the saved Raft state in bytes
+	hasSnapshot bool   // the save includes a snapshot
+	note        string
+
+	code stack // the student's code that caused the event
+	mark record.Mark
 }
 
 func (e *event) is(kind eventKind, rpc rpcKind) bool { return e.kind == kind && e.args.kind == rpc }
@@ -54,6 +60,12 @@ func (e *event) isApply() bool { return e.kind == applied || e.kind == snapshotA
 
 func (e *event) isDelivery() bool { return e.kind == handled || e.kind == replied }
 
+// accepts reports whether the server answered a kind of request with yes.
+func (e *event) accepts(rpc rpcKind) bool { return e.is(handled, rpc) && e.reply.yes }
+
+// isAccepted reports whether the server received the answer yes to a kind of request.
+func (e *event) isAccepted(rpc rpcKind) bool { return e.is(replied, rpc) && e.reply.yes }
+
 // isHeartbeat reports whether the event is a step of an empty AppendEntries that was not rejected.
 func (e *event) isHeartbeat() bool {
 	return e.args.kind == appendEntries && e.args.count == 0 && !e.reply.no
@@ -61,7 +73,7 @@ func (e *event) isHeartbeat() bool {
 
 // appendsEntries reports whether the server appended to its log, as a follower or in Start.
 func (e *event) appendsEntries() bool {
-	return e.is(handled, appendEntries) && e.reply.yes && e.args.count > 0 || e.kind == started
+	return e.accepts(appendEntries) && e.args.count > 0 || e.kind == started
 }
 
 // receivedTerm returns the term in the message that a delivery brought.
@@ -83,7 +95,7 @@ func (e *event) highestTerm() int { return max(e.args.term, e.reply.term, e.term
 // leaderTerm returns the term in which the server acts as leader in this event, or 0.
 func (e *event) leaderTerm() int {
 	switch {
-	case e.kind == started || e.kind == stateSeen && e.flag:
+	case e.kind == started || e.kind == stateSeen && e.isLeader:
 		return e.term
 	case e.kind == sent && e.args.kind != requestVote:
 		return e.args.term
@@ -110,10 +122,11 @@ type eventLog struct {
 	digest uint64 // a hash of all events so far
 	names  commandNames
 
-	// The model counts indexes and terms from 1, and uses 0 for none. Some Rafts count from 0, so these offsets are
-	// added to their numbers. The offsets are derived from the first request of the run, when all logs are still empty.
-	indexShift, termShift int
-	shiftsKnown           bool
+	// numbering is that of the indexes in requests. termShift is added to the student's terms, because the model counts
+	// terms from 1. Both are derived from the first request of the run, when all logs are still empty.
+	numbering   numbering
+	termShift   int
+	shiftsKnown bool
 }
 
 func (l *eventLog) add(e event) {
@@ -126,12 +139,12 @@ func (l *eventLog) add(e event) {
 	for _, v := range [...]uint64{
 		uint64(e.at), uint64(e.kind)<<32 | uint64(uint8(e.server))<<8 | uint64(uint8(e.peer)), e.call,
 		uint64(e.args.term)<<32 ^ uint64(e.args.index), uint64(e.args.logTerm)<<32 ^ uint64(e.args.count),
-		uint64(e.term)<<32 ^ uint64(e.index),
+		uint64(e.term+e.commandHash)<<32 ^ uint64(e.index+e.stateSize), // an event has at most one of each pair
 	} {
 		l.digest = (l.digest ^ v) * 1099511628211
 		l.digest ^= l.digest >> 29
 	}
-	if e.flag {
+	if e.isLeader || e.wasHandled || e.hasSnapshot {
 		l.digest++
 	}
 }
@@ -154,15 +167,19 @@ func (l *eventLog) lastBefore(position int, matches func(*event) bool) int {
 // shift converts the indexes and terms of a request to the model's numbering.
 func (l *eventLog) shift(r *request) {
 	if !l.shiftsKnown && r.kind.inPaper() {
-		l.shiftsKnown, l.indexShift, l.termShift = true, -r.index, max(0, 1-r.term)
+		l.shiftsKnown = true
+		l.numbering = numberingFrom(r.ownIndex())
+		l.termShift = max(0, 1-r.term)
 		for i, e := range l.ring {
 			if e.kind == stateSeen || e.kind == started {
 				l.ring[i].term += l.termShift
 			}
 		}
 	}
-	r.term, r.commit, r.index = r.term+l.termShift, r.commit+l.indexShift, r.index+l.indexShift
-	r.shift, r.rawTerm, r.logTerm = l.indexShift, r.logTerm, r.logTerm+l.termShift
+	r.index, r.commit = l.numbering.toPaper(r.ownIndex()), l.numbering.toPaper(r.ownCommit())
+	r.numbering = l.numbering
+	r.rawTerm = r.logTerm
+	r.term, r.logTerm = r.term+l.termShift, r.logTerm+l.termShift
 	if r.index <= 0 {
 		r.logTerm = 0 // for an empty log, some Rafts send 0 and others -1
 	}

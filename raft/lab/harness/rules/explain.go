@@ -23,7 +23,7 @@ func (o *Observer) Explain(kind Kind) Explanation {
 	var stall, unfinished *Finding
 	o.checkAtEnd(func() {
 		o.appendChecker.onFailure(slices.Collect(maps.Values(o.inFlight)))
-		isLargest := func(e *event) bool { return e.kind == saved && e.index >= o.largestSave }
+		isLargest := func(e *event) bool { return e.kind == saved && e.stateSize >= o.largestSave }
 		if i := o.events.lastBefore(o.events.next, isLargest); kind == LogTooLarge && i >= 0 {
 			o.suspect(LogNotCompacted, assumeNothing, int(o.events.at(i).server), "persisted %d bytes of Raft state",
 				o.largestSave)

@@ -33,9 +33,10 @@ type request struct {
 	index   int  // lastLogIndex, prevLogIndex or lastIncludedIndex
 	logTerm int  // the term of the entry at index
 	rawTerm int  // logTerm as it was sent, for display
-	shift   int  // what eventLog.shift has added to index and commit
 	hasLog  bool // index and logTerm were found
 	bare    bool // the request has no fields for them yet, as is usual in part A
+	// numbering is the one in which index and commit were sent. eventLog.shift converts both to the paper's.
+	numbering numbering
 
 	// AppendEntries only:
 	count     int // the number of entries; if opaque is set, a positive count only means "at least one"
@@ -48,10 +49,17 @@ type request struct {
 	variant uint64
 }
 
+// ownIndex and ownCommit return the request's indexes as they were sent.
+func (r request) ownIndex() ownIndex  { return r.numbering.toOwn(r.index) }
+func (r request) ownCommit() ownIndex { return r.numbering.toOwn(r.commit) }
+
+// lastIndex returns the index at which the entries of an AppendEntries end.
+func (r request) lastIndex() int { return r.index + r.count }
+
 // logFields quotes the index and the term with which a request describes its sender's log, as they were sent.
 func (r request) logFields() string {
 	name := [...]string{requestVote: "lastLog", appendEntries: "prevLog", installSnapshot: "lastIncluded"}[r.kind]
-	return fmt.Sprintf("%sIndex %d and %[1]sTerm %[3]d", name, r.index-r.shift, r.rawTerm)
+	return fmt.Sprintf("%sIndex %d and %[1]sTerm %[3]d", name, r.ownIndex(), r.rawTerm)
 }
 
 // readRequest classifies an RPC and decodes its arguments, except for the entries.

@@ -36,7 +36,7 @@ func (o *Observer) RPC(e labrpc.Event) {
 			}
 			delete(o.inFlight, e.Call)
 		case e.Step == labrpc.Lost:
-			o.record(c.from, c.to, event{kind: lost, call: e.Call, args: c.request, why: e.Why, flag: c.handled})
+			o.record(c.from, c.to, event{kind: lost, call: e.Call, args: c.request, why: e.Why, wasHandled: c.handled})
 			delete(to.handling, c)
 			delete(o.inFlight, e.Call)
 		}
@@ -65,7 +65,7 @@ func (o *Observer) newCall(e labrpc.Event, incarnation int, s, to *server, code 
 // crashed servers, whose goroutines may still be running. Only the receiver is checked, because the Observer no longer
 // follows the sender.
 func (o *Observer) onSentAfterCrash(e labrpc.Event, incarnation int, s, to *server) *call {
-	o.record(s.id, 0, event{kind: noted, label: "still sends after Kill"})
+	o.record(s.id, 0, event{kind: noted, note: "still sends after Kill"})
 	c := o.newCall(e, incarnation, s, to, nil)
 	c.carries.commit = max(c.carries.commit, c.commit)
 	return c
@@ -127,7 +127,7 @@ func (o *Observer) onLeaderRequest(c *call, s *server) {
 	}
 	o.appendChecker.onSent(c)
 	o.timing.onSent(c)
-	if isBlank := c.count == 0 && c.index == o.events.indexShift && c.rawTerm == 0; c.hasLog && !isBlank {
+	if isBlank := c.count == 0 && c.ownIndex() == 0 && c.rawTerm == 0; c.hasLog && !isBlank {
 		o.appendChecker.checkClaim(c, c.logPosition())
 	}
 }

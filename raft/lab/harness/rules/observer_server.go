@@ -75,7 +75,7 @@ func (o *Observer) Saved(id, incarnation int, state, snapshot []byte) {
 			return
 		}
 		hasSnapshot := len(snapshot) > 0
-		o.record(id, -1, event{kind: saved, index: len(state), flag: hasSnapshot, code: o.callers()})
+		o.record(id, -1, event{kind: saved, stateSize: len(state), hasSnapshot: hasSnapshot, code: o.callers()})
 		o.largestSave = max(o.largestSave, len(state))
 		if hash := hashState(state, snapshot); hash != s.storage.hash {
 			s.storage.hash, s.storage.changedAt = hash, o.now
@@ -94,7 +94,7 @@ func (o *Observer) GetStateReturned(id, incarnation, term int, isLeader bool) {
 		}
 		term += o.events.termShift
 		if last := s.lastState; last.incarnation != incarnation || last.term != term || last.isLeader != isLeader {
-			o.record(id, -1, event{kind: stateSeen, term: term, flag: isLeader})
+			o.record(id, -1, event{kind: stateSeen, term: term, isLeader: isLeader})
 		}
 		o.voteChecker.onGetState(s, term)
 		if isLeader {
@@ -117,7 +117,8 @@ func (o *Observer) StartReturned(
 		s := o.servers[id]
 		term += o.events.termShift
 		if isLeader {
-			o.record(id, -1, event{kind: started, index: index, term: term, label: o.events.names.name(cmd), code: stack{pc}})
+			name := o.events.names.name(cmd)
+			o.record(id, -1, event{kind: started, index: index, term: term, command: name, code: stack{pc}})
 			o.lastStart = *o.events.at(o.events.next - 1)
 			o.commitChecker.onStart(cmd, entryID{index, term})
 		}
@@ -167,7 +168,7 @@ func (o *Observer) Applied(id, incarnation, index int, cmd any) {
 		case string:
 			hash = len(cmd)
 		}
-		o.record(id, -1, event{kind: applied, index: index, term: hash, label: o.events.names.name(cmd)})
+		o.record(id, -1, event{kind: applied, index: index, commandHash: hash, command: o.events.names.name(cmd)})
 		if s := o.servers[id]; s.isRunning(incarnation) {
 			o.commitChecker.onApplied(s, index, cmd)
 			o.coverage.onApplied(s, index)
@@ -210,5 +211,5 @@ func (o *Observer) Note(server int, text string) {
 	if server >= o.cfg.Servers {
 		server = -1
 	}
-	o.observe(func() { o.record(server, 0, event{kind: noted, label: shorten(text, maxNoteLength)}) })
+	o.observe(func() { o.record(server, 0, event{kind: noted, note: shorten(text, maxNoteLength)}) })
 }

@@ -120,6 +120,8 @@ type recordingBuilder struct {
 
 	roles  [roleCount]string // the names of the variables
 	states map[string]string // the meaning of each value of the stateVar, such as "leader"
+	// numberings says how each variable with an index counts. That of the log is for the indexes in its entries.
+	numberings [roleCount]numbering
 	// logOffset is the index of the log's first element, apart from the snapshot.
 	logOffset   int
 	knowsOffset bool
@@ -134,18 +136,20 @@ type recordingBuilder struct {
 // recordedTimeline is like inferTimeline, but shows the diagnosis. It returns nil without a recording.
 func (c *cluster) recordedTimeline(events []event, limit int) (t *Timeline) {
 	record.Inspect(func(r *record.Recording) {
-		if len(r.Servers) == 0 || r.Until > 0 && len(events) > 0 && events[len(events)-1].at > r.Until {
+		endedEarly := r.Until > 0 && len(events) > 0 && events[len(events)-1].at > r.Until
+		if len(r.Servers) == 0 || endedEarly {
 			return
 		}
 		b := &recordingBuilder{cluster: c, Recording: &Recording{Group: c.cfg.Name}, recorded: r, history: events,
 			until: endOfRun, sites: map[*record.Site]int{}, variables: map[*record.Variable]int{}}
 		b.findRoles()
-		b.findLogOffset()
+		b.findNumberings()
 		if c.failure != "" {
 			b.explain()
 		}
 		var f *Finding
-		if b.lock == nil && c.diagnosis != nil && c.diagnosis.Rule != "" && len(events) == len(c.events.ring) {
+		isViolation := b.lock == nil && c.diagnosis != nil && c.diagnosis.Rule != ""
+		if isViolation && len(events) == len(c.events.ring) {
 			f = c.diagnosis
 		}
 		t = c.inferTimeline(events, f, limit, b)
@@ -156,9 +160,9 @@ func (c *cluster) recordedTimeline(events []event, limit int) (t *Timeline) {
 // addTo adds the recording to a timeline of events[start:]. ends[i] is the length of t.Events after events[start+i] was
 // converted. proof holds indexes into t.Events, and is updated in place when new events are inserted.
 func (b *recordingBuilder) addTo(t *Timeline, f *Finding, events []event, start int, ends, proof []int) {
-	if last := len(events) - 1; last >= 0 && b.recorded.Until == 0 &&
-		(len(events) < len(b.events.ring) || f != nil && f.Certain) {
-		b.until = endOf(events[last].mark)
+	endsBeforeRun := len(events) < len(b.events.ring) || f != nil && f.Certain
+	if endsBeforeRun && len(events) > 0 && b.recorded.Until == 0 {
+		b.until = endOf(events[len(events)-1].mark)
 	}
 	steps := b.stepsSince(start)
 	b.addWrites(steps)
@@ -231,7 +235,8 @@ func (b *recordingBuilder) stepsSince(start int) (steps []*record.Step) {
 	}
 	for _, server := range b.recorded.SortedServers() {
 		for _, s := range server.Steps {
-			if b.laneOf(server) >= 0 && s.End > from && s.End <= b.until && s.Last.Stack != nil && s.Server != nil {
+			isInTimeline := b.laneOf(server) >= 0 && from < s.End && s.End <= b.until
+			if isInTimeline && s.Last.Stack != nil && s.Server != nil {
 				steps = append(steps, s)
 			}
 		}
@@ -287,8 +292,8 @@ func (b *recordingBuilder) insert(t *Timeline, steps []*record.Step, events []ev
 	}
 	next := 0 // the first event that is not in the timeline yet
 	for _, s := range steps {
-		for next < len(events) && (events[next].mark.Seq < s.End ||
-			events[next].mark.Step == s && events[next].kind != replied) {
+		precedes := func(e *event) bool { return e.mark.Seq < s.End || e.mark.Step == s && e.kind != replied }
+		for next < len(events) && precedes(&events[next]) {
 			next++
 		}
 		at := s.At
@@ -348,8 +353,8 @@ func (b *recordingBuilder) write(s *record.Server, w *record.Write) RecordedWrit
 	out.Site, out.Line = b.siteIndex(w.Site), w.ID
 	if w.Log != nil && b.isWriteOf(logVar)(w) {
 		out.Runs = w.Log.Runs
-		if first, ok := b.firstIndex(int8(b.idOf(s)), max(w.Seq, w.Step.End)); ok {
-			out.First = &first
+		if log, isNumbered := b.logAt(int8(b.idOf(s)), max(w.Seq, w.Step.End)); isNumbered {
+			out.First = &log.first
 		}
 	}
 	return out
@@ -381,5 +386,6 @@ func (b *recordingBuilder) variableIndex(s *record.Server, v *record.Variable) i
 func codeAt(s *record.Site) *Code { return &Code{s.File, s.Line, s.Func} }
 
 func (b *recordingBuilder) remark(l record.Line, at time.Duration, text string) Remark {
-	return Remark{milliseconds(at), b.nameOf(l.Step.Server), text, codeAt(l.Site), l.ID, l, l.ID, false, nil}
+	return Remark{At: milliseconds(at), Server: b.nameOf(l.Step.Server), Text: text, Code: codeAt(l.Site), Line: l.ID,
+		line: l, order: l.ID}
 }

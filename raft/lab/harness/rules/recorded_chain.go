@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"tabraft/raft/lab/harness/record"
@@ -14,7 +13,7 @@ import (
 // One procedure chooses the lines for every violation, stall, panic and service's bug, after the Whyline of Ko and
 // Myers:
 //
-//  1. The diagnosis asks why a line ran, or why it did not (recorded_queries.go). The answer is that line, the
+//  1. The diagnosis asks why a line ran, or why it did not (recorded_queries*.go). The answer is that line, the
 //     condition that skipped it, or the function that lacks it.
 //  2. The operands of the answer lead back to their last writes.
 //  3. If a variable on the way is not what Figure 2 prescribes (recorded_deviations.go), the wrong or missing write is
@@ -58,14 +57,15 @@ func (b *recordingBuilder) newChain(offender *record.Server, before int) *chainB
 
 // explain fills in the lines for the run's diagnosis, panic or blocked lock.
 func (b *recordingBuilder) explain() {
-	q, d, blocked := b.newChain(b.server(-1), endOfRun), b.diagnosis, b.recorded.Blockages(longWait)
+	q, d := b.newChain(b.server(-1), endOfRun), b.diagnosis
+	blocked := b.recorded.Blockages(longWait)
 	if b.recorded.HasPanicked { // a panic unwinds its functions without unlocking
 		blocked = nil
 	}
 	switch {
 	case b.recorded.Panic != nil && (d == nil || b.failure == Panicked):
 		q.answer(panicked)
-	case len(blocked) > 0 && (d == nil || !d.Certain && (d.Rule == "" || blocked[0].Returned || blocked[0].Twice)):
+	case len(blocked) > 0 && outweighs(blocked[0], d):
 		b.explainLock(blocked[0])
 		blocked = blocked[1:]
 	case d == nil:
@@ -88,6 +88,18 @@ func (b *recordingBuilder) explain() {
 		}
 	}
 	b.addLocks(blocked)
+}
+
+// outweighs reports whether a blocked lock explains a failure better than a diagnosis, which may be nil.
+func outweighs(lock record.Blockage, d *Finding) bool {
+	switch {
+	case d == nil:
+		return true
+	case d.Certain:
+		return false
+	}
+	isStall, isDeadlock := d.Rule == "", lock.Returned || lock.Twice
+	return isStall || isDeadlock
 }
 
 // answer runs the procedure that is described above.
@@ -127,14 +139,19 @@ func (q *chainBuilder) addSources() {
 	}
 }
 
+// routineNames are the names in the course's skeleton whose values explain nothing.
+var routineNames = []string{"me", "peers", "killed"}
+
 // follow adds the lines that produced some values, the nearest first. It follows each value through locals, calls and
 // messages, up to the last write of a server's variable.
 func (q *chainBuilder) follow(queue []*record.Value) {
 	for i := 0; i < min(len(queue), maxFlow); i++ {
 		v := queue[i]
-		e, from, source := v.Ref.Execution(), v.Source().Execution(), v.Source().Value()
-		if e == nil || v.Name == "me" || v.Name == "peers" || v.Name == "killed" || slices.Contains(queue[:i], v) ||
-			e.Package() != queue[0].Site.Package() {
+		e := v.Ref.Execution()
+		if e == nil || slices.Contains(routineNames, v.Name) || slices.Contains(queue[:i], v) {
+			continue
+		}
+		if e.Package() != queue[0].Site.Package() { // a service's values are not followed into its Raft
 			continue
 		}
 		if v.Variable != nil && !v.IsWrite() {
@@ -145,24 +162,43 @@ func (q *chainBuilder) follow(queue []*record.Value) {
 			continue
 		}
 		queue = append(queue, v.Inputs()...)
-		if inner := behind(v); inner != nil && inner.Ref.Execution().IsDecision() && !isArithmetic(e) &&
-			!isRoutine(inner.Ref.Execution()) {
+		if inner := behind(v); inner != nil && !isArithmetic(e) && isOwnDecision(inner.Ref.Execution()) {
 			q.addCondition(inner)
 			queue = append(queue, decisive(inner)...)
 		}
-		switch text := q.recorded.TextOf(v); {
-		case from == nil || from == e || !isShown(v, text) || isArithmetic(from) || from.Package() != e.Package():
-		case isUnset(v):
-			q.reads = append(q.reads, read{from.Step.Server, nil, from.Seq, v})
-		case source == nil || source.Name == "me" || v.IsWrite() || source.Kind == record.Param:
-		case source.Kind == record.Set || source.Kind == record.Update:
-			if text != "len 0" || len(source.Inputs()) > 0 { // not a mere declaration
-				q.addStatement(from)
-			}
-		case !source.IsWrite() && source.Text != "" && source.Kind != "address" &&
-			(source.Kind != record.Var || v.Kind != record.Call):
-			q.add(from.Line, fmt.Sprintf("`%s` was %s", source.Text, brief(q.recorded.TextOf(source)))).Code.Line = source.Line
+		q.addSource(v)
+	}
+}
+
+// isOwnDecision reports whether a line is a condition that says something about the student's Raft.
+func isOwnDecision(e *record.Execution) bool { return e.IsDecision() && !isRoutine(e) }
+
+// addSource adds the line that gave a local variable, a field of a message or a call its value, if that line says more
+// than the value's own.
+func (q *chainBuilder) addSource(v *record.Value) {
+	e, from, source := v.Ref.Execution(), v.Source().Execution(), v.Source().Value()
+	text := q.recorded.TextOf(v)
+	isElsewhere := from != nil && from != e && from.Package() == e.Package()
+	if !isElsewhere || !isShown(v, text) || isArithmetic(from) {
+		return
+	}
+	if isUnset(v) {
+		q.reads = append(q.reads, read{from.Step.Server, nil, from.Seq, v})
+		return
+	}
+	switch {
+	case source == nil || source.Name == "me" || v.IsWrite():
+	case source.Kind == record.Set || source.Kind == record.Update:
+		isDeclaration := text == "len 0" && len(source.Inputs()) == 0
+		if !isDeclaration {
+			q.addStatement(from)
 		}
+	case source.IsWrite(): // a parameter or the variable of a loop, which follow passes through
+	case source.Text == "" || source.Kind == "address": // a whole message, or a pointer to one
+	case source.Kind == record.Var && v.Kind == record.Call: // a getter, whose variable follow reaches next
+	default:
+		r := q.add(from.Line, fmt.Sprintf("`%s` was %s", source.Text, brief(q.recorded.TextOf(source))))
+		r.Code.Line = source.Line
 	}
 }
 
@@ -189,12 +225,14 @@ func (r Remark) relevantValues() []*record.Value {
 func (q *chainBuilder) addLastWrite(r read) {
 	q.reads = append(q.reads, r)
 	w := r.variable.Before(r.seq)
-	switch {
-	case w == nil || !hasChanged(r.variable) && !slices.Contains(q.roles[:], r.variable.Name):
-	case r.value != nil && len(r.value.Children) > 0 && r.value.Source().Execution() != nil && isPerPeer(r.variable) &&
-		!isInMake(w): // one element
+	isSetting := !hasChanged(r.variable) && !slices.Contains(q.roles[:], r.variable.Name)
+	if w == nil || isSetting {
+		return
+	}
+	isElement := r.value != nil && len(r.value.Children) > 0 && r.value.Source().Execution() != nil
+	if isElement && isPerPeer(r.variable) && !isInMake(w) { // the last write may have been for another peer
 		q.addStatement(r.value.Source().Execution())
-	default:
+	} else {
 		q.addWrite(w)
 	}
 }
@@ -269,35 +307,52 @@ func (q *chainBuilder) whyUnchanged(r role, e *event) {
 	if w == nil || len(ran) == 0 {
 		return
 	}
-	if slices.ContainsFunc(ran, func(e *record.Execution) bool { return target(e.Site) || e.ID == w.ID }) {
-		isLater := func(e *record.Execution) bool { return r == matchVar && e.Step == w.Step && e.ID > w.ID }
-		q.whyNot(slices.DeleteFunc(ran, isLater), target) // a leader may go on to assign its own element, to no effect
+	wasAssigned := slices.ContainsFunc(ran, func(e *record.Execution) bool { return target(e.Site) || e.ID == w.ID })
+	if wasAssigned {
+		if r == matchVar { // a leader may go on to assign its own element, to no effect
+			ran = slices.DeleteFunc(ran, func(e *record.Execution) bool { return e.Step == w.Step && e.ID > w.ID })
+		}
+		q.whyNot(ran, target)
 		q.addWrite(w)
 		return
 	}
 	stayed := fmt.Sprintf("%s stayed %s", w.Variable.Name, valueText(w))
+	sinceWrite := slices.DeleteFunc(slices.Clone(ran), func(e *record.Execution) bool { return e.Seq <= w.Seq })
 	for _, other := range companions[r] {
-		for _, line := range slices.Backward(ran) {
-			if assigns(q.roles[other])(line.Site) && line.Seq > w.Seq {
-				q.add(line.Line, q.statementText(line)+", but "+stayed).isPlace = true
-				q.addStatement(line.CalledBy.Execution())
-				break
-			}
+		if line := lastOf(sinceWrite, assigns(q.roles[other])); line != nil {
+			q.add(line.Line, q.statementText(line)+", but "+stayed).isPlace = true
+			q.addStatement(line.CalledBy.Execution())
 		}
 	}
-	skips := blocker(ran, target)
-	for _, line := range slices.Backward(ran) {
-		if skips != nil && skips.InFunction(target) != nil && (skips.Func != line.Func || r == logVar) {
-			continue
-		}
-		if line.IsDecision() && line.Result(0).Data == true && q.dependsOn(line.Result(0), r) && line.Seq > w.Seq {
-			q.add(line.Line, q.statementText(line)+", and "+stayed)
-			break
-		}
+	if test := q.lastTestOf(r, sinceWrite, blocker(ran, target)); test != nil {
+		q.add(test.Line, q.statementText(test)+", and "+stayed)
 	}
 	q.addBlocker(ran, target)
 	q.addEnd(e.mark.Step, ", and "+stayed)
 	q.addUncalled(target)
+}
+
+// companions lists, for a variable, the others that usually change along with it.
+var companions = map[role][]role{
+	termVar: {voteVar, stateVar}, voteVar: {termVar, stateVar}, stateVar: {termVar, voteVar, nextVar},
+	nextVar: {matchVar}, matchVar: {nextVar},
+}
+
+// lastTestOf returns the last condition on a variable that held, or nil. A missing write often belongs in its branch.
+// skips is the condition that skipped a write of that variable, or nil.
+func (q *chainBuilder) lastTestOf(r role, ran []*record.Execution, skips *record.Execution) *record.Execution {
+	// If the function of skips has the write, then the write is not missing from another function. A log is tested
+	// all the time, so there a test says nothing even in that function.
+	hasWrite := skips != nil && skips.InFunction(assigns(q.roles[r])) != nil
+	for _, e := range slices.Backward(ran) {
+		if hasWrite && (e.Func != skips.Func || r == logVar) {
+			continue
+		}
+		if e.IsDecision() && e.Result(0).Data == true && q.dependsOn(e.Result(0), r) {
+			return e
+		}
+	}
+	return nil
 }
 
 // addEnd adds the last line of a step, and the last condition in that function that held.
@@ -312,7 +367,8 @@ func (q *chainBuilder) addEnd(step *record.Step, suffix string) {
 // addLastHeld adds the last of the selected conditions that held.
 func (q *chainBuilder) addLastHeld(ran []*record.Execution, selected siteFilter) {
 	for _, e := range slices.Backward(ran) {
-		if e.IsDecision() && e.Result(0).Data != false && !isRoutine(e) && selected(e.Site) {
+		hasHeld := e.IsDecision() && e.Result(0).Data != false // a switch counts too
+		if hasHeld && !isRoutine(e) && selected(e.Site) {
 			q.addStatement(e)
 			return
 		}
@@ -333,110 +389,3 @@ func (q *chainBuilder) addUncalled(target siteFilter) *record.Site {
 }
 
 var calledFromOutside = regexp.MustCompile(`Snap|^(Start|Kill|RequestVote|AppendEntries)$`)
-
-// ranFor returns the executions that led to a request, or that handled any other event.
-func (q *chainBuilder) ranFor(e *event) []*record.Execution {
-	step := cmp.Or(e.mark.Step, &record.Step{})
-	ran := step.Executions()
-	for e.kind == sent && step.Origin != nil && e.at-step.Origin.Step.At < handOver {
-		step = step.Origin.Step
-		ran = append(step.Executions(), ran...)
-	}
-	if e.isDelivery() && slices.ContainsFunc(ran, func(e *record.Execution) bool { return e.Sends }) {
-		return q.ranBetween(ran[0].At, e.at+handOver) // another goroutine takes over
-	}
-	return ran
-}
-
-// stepOfCall returns another step of an event's RPC, or nil.
-func (b *recordingBuilder) stepOfCall(of *event, kind eventKind) *event {
-	return lastEvent(b.history, func(e *event) bool { return e.kind == kind && e.call == of.call })
-}
-
-// isRoutine reports whether a condition only tests for Kill, or is part of a loop over the peers.
-func isRoutine(e *record.Execution) bool {
-	return calls("killed")(e.Site) && len(e.Operands) <= 3 || compares(e, "me") ||
-		compares(e, "peers") && e.Result(0).Kind == "<"
-}
-
-func compares(condition *record.Execution, name string) bool {
-	return slices.ContainsFunc(condition.Result(0).Parts(), func(v *record.Value) bool { return v.Name == name })
-}
-
-// isArithmetic reports whether a line is in the student's own min or max.
-func isArithmetic(e *record.Execution) bool {
-	return strings.EqualFold(e.Func, "min") || strings.EqualFold(e.Func, "max")
-}
-
-// decider returns e or, if e is in a helper of one or two unconditional statements, the call of that helper.
-func decider(e *record.Execution) *record.Execution {
-	const maxSites = 3 // including the function's head
-	if call := e.CalledBy.Execution(); e.Caller != nil && call != nil && e.LocalGuard() == nil &&
-		len(e.Function) <= maxSites {
-		return call
-	}
-	return e
-}
-
-// writes returns the offending server's writes of a variable before the violation, the latest first.
-func (q *chainBuilder) writes(r role) (all []*record.Write) {
-	const maxWrites = 500
-	for w := named(q.offender, q.roles[r]).Before(q.before); w != nil && len(all) < maxWrites; w = w.Previous {
-		if w.Value != "" {
-			all = append(all, w)
-		}
-	}
-	return all
-}
-
-// lastRan returns the offending server's last matching execution before the violation, or nil.
-func (q *chainBuilder) lastRan(matches func(*record.Execution) bool) *record.Execution {
-	for e := range record.Executions(q.before) {
-		if e.Step.Server == q.offender && matches(e) {
-			return e
-		}
-	}
-	return nil
-}
-
-// lastEvent returns the last of the events that have a step and match, or nil.
-func lastEvent(events []event, matches func(*event) bool) *event {
-	for i := len(events) - 1; i >= 0; i-- {
-		if e := &events[i]; e.mark.Step != nil && e.mark.Step.Last.Stack != nil && matches(e) {
-			return e
-		}
-	}
-	return nil
-}
-
-// lastOuterLine returns a step's last line in its outermost function, other than an Unlock. That function need not be
-// the step's first, because after a reply the step may begin inside a wrapper around Call.
-func lastOuterLine(step *record.Step) record.Line {
-	last := step.Last
-	for _, e := range step.Executions() {
-		if depthOf(e.Stack) <= depthOf(last.Stack) && !e.Unlocks() {
-			last = e.Line
-		}
-	}
-	return last
-}
-
-func depthOf(s *record.Stack) (n int) {
-	for ; s != nil; s = s.Caller {
-		n++
-	}
-	return n
-}
-
-// ranBetween returns the offending server's executions in a span of time, in order.
-func (q *chainBuilder) ranBetween(from, to time.Duration) (all []*record.Execution) {
-	for e := range record.Executions(endOfRun) {
-		if e.At < from {
-			break
-		} else if e.Step.Server == q.offender && e.At <= to {
-			all = append(all, e)
-		}
-	}
-	slices.Reverse(all)
-	return all
-}

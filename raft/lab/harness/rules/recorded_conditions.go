@@ -73,8 +73,12 @@ func blocker(ran []*record.Execution, target siteFilter) (best *record.Execution
 			continue
 		}
 		s := skippedBy(e.Decision(), distances)
-		if s != nil && (best == nil || distances[s] < bestDistance ||
-			distances[s] == bestDistance && (e.Func != best.Func || e.Position >= best.Position)) {
+		if s == nil {
+			continue
+		}
+		// A loop's condition ends the loop after the conditions in its body have run, but those came closer.
+		isFurtherUp := best != nil && e.Func == best.Func && e.Position < best.Position
+		if best == nil || distances[s] < bestDistance || distances[s] == bestDistance && !isFurtherUp {
 			best, bestDistance = e, distances[s]
 		}
 	}
@@ -92,7 +96,7 @@ func guardsOf(e *record.Execution) (all []*record.Execution) {
 // decisive returns the parts of a condition that determined its value.
 func decisive(v *record.Value) (all []*record.Value) {
 	parts := v.Parts()
-	if len(parts) == 0 || v.Kind != "!" && v.Kind != "&&" && v.Kind != "||" {
+	if len(parts) == 0 || !slices.Contains([]string{"!", "&&", "||"}, v.Kind) {
 		return []*record.Value{v}
 	}
 	if v.Data == (v.Kind == "||") { // the last part ended the evaluation
@@ -108,20 +112,26 @@ func decisive(v *record.Value) (all []*record.Value) {
 func behind(v *record.Value) *record.Value {
 	_, isFlag := v.Data.(bool)
 	_, isCount := v.Data.(int)
-	if !isFlag && (!isCount || v.Kind != record.Var || !v.IsLocal()) || v.Variable != nil ||
-		v.Name == "killed" || serverOf(v.Origin()) != serverOf(v.Ref) {
+	isLocalCount := isCount && v.Kind == record.Var && v.IsLocal()
+	if !isFlag && !isLocalCount || v.Name == "killed" {
+		return nil
+	}
+	if v.Variable != nil || serverOf(v.Origin()) != serverOf(v.Ref) { // a server's variable, or a field of a message
 		return nil
 	}
 	origin := v.Origin()
-	if s := origin.Value(); isFlag && s != nil && s.IsWrite() && s.Source().ID != 0 {
-		origin = s.Source()
+	isAssigned := origin.Value() != nil && origin.Value().IsWrite()
+	if isFlag && isAssigned && origin.Value().Source().ID != 0 { // go on to the right side of the assignment
+		origin = origin.Value().Source()
 	}
-	e := origin.Execution()
-	if s := origin.Value(); e == nil {
+	e, expression := origin.Execution(), origin.Value()
+	if e == nil {
 		return nil
-	} else if isFlag && s != nil && !s.IsWrite() {
-		return s
 	}
+	if isFlag && expression != nil && !expression.IsWrite() { // as in ok := a < b, or return a < b
+		return expression
+	}
+	// The value is a constant or a count, so the conditions around its line have decided it.
 	var guard *record.Execution
 	if isFlag {
 		guard = e.LocalGuard()

@@ -96,9 +96,11 @@ func isLog(v *record.Variable) bool    { return v.Last.Log != nil }
 
 // isPerPeer reports whether a variable can have a value for each server.
 func isPerPeer(v *record.Variable) bool {
-	kind := v.GoType.Kind()
-	return (kind == reflect.Slice || kind == reflect.Map || kind == reflect.Array) && !isLog(v) &&
-		v.GoType.Elem().Kind() != reflect.Uint8 && !isBool(v.GoType.Elem())
+	isContainer := slices.Contains([]reflect.Kind{reflect.Slice, reflect.Map, reflect.Array}, v.GoType.Kind())
+	if !isContainer || isLog(v) {
+		return false
+	}
+	return v.GoType.Elem().Kind() != reflect.Uint8 && !isBool(v.GoType.Elem()) // neither a snapshot nor flags
 }
 
 // hasChanged reports whether a variable has been written after Make.
@@ -111,6 +113,15 @@ func hasChanged(v *record.Variable) bool {
 	return false
 }
 
+// firstValue returns the write that a variable had when Make first returned.
+func firstValue(w *record.Write) *record.Write {
+	for w.Previous != nil {
+		w = w.Previous
+	}
+	return w.Variable.Before(max(w.Seq, w.Step.End))
+}
+
+// isInMake reports whether a write is in the step that allocated its server, at the first start or at a restart.
 func isInMake(w *record.Write) bool {
 	return slices.ContainsFunc(w.Step.Writes, func(w *record.Write) bool { return w.Initial })
 }
@@ -118,8 +129,10 @@ func isInMake(w *record.Write) bool {
 // assign gives a role that is still unknown to the first fitting candidate without a role.
 func (b *recordingBuilder) assign(r role, fits func(*record.Variable) bool, candidates ...*record.Variable) {
 	for _, v := range candidates {
-		if b.roles[r] == "" && v != nil && v.OfRaft && v.GoType != nil && fits(v) &&
-			!slices.Contains(b.roles[:], v.Name) {
+		if v == nil || !v.OfRaft || v.GoType == nil {
+			continue
+		}
+		if b.roles[r] == "" && fits(v) && !slices.Contains(b.roles[:], v.Name) {
 			b.roles[r] = v.Name
 		}
 	}
@@ -145,39 +158,52 @@ func (b *recordingBuilder) findRoles() {
 		e := lastEvent(b.history, func(e *event) bool { return e.is(sent, rpc) && fieldOf(e, position).Value() != nil })
 		return variablesIn(flowInto(fieldOf(e, position).Value()))
 	}
-	changes := func(v *record.Variable) bool { return isNumber(v) && hasChanged(v) }
 	b.assign(termVar, isNumber, append(sentAs(requestVote, termField), sentAs(appendEntries, termField)...)...)
 	b.assign(logVar, isLog, append(sentAs(requestVote, logTermField), all...)...)
 	b.assign(commitVar, isNumber, sentAs(appendEntries, commitField)...)
 	b.assign(nextVar, isPerPeer, sentAs(appendEntries, indexField)...)
 	b.assign(snapshotVar, isNumber, sentAs(installSnapshot, indexField)...)
 	b.findState(all)
-	for e := range record.Executions(endOfRun) {
-		if message := applyMessage(e); message != nil {
-			flow := flowInto(cmp.Or(message.Field("CommandIndex"), message.Field("Index")).Value())
-			b.assign(appliedVar, changes, variablesIn(flow)...)
-		}
-		if b.roles[appliedVar] != "" {
-			break
-		}
-	}
-	for _, v := range all {
-		if w := v.Last; b.roles[nextVar] != "" && slices.ContainsFunc(w.Step.Writes, b.isWriteOf(nextVar)) {
+	b.findLastApplied()
+	for _, v := range all { // matchIndex changes along with nextIndex
+		if b.roles[nextVar] != "" && b.stepWrites(v.Last.Step, nextVar) {
 			b.assign(matchVar, isPerPeer, v)
 		}
 	}
 	b.findByValue(all)
-	if election := lastEvent(b.history, func(e *event) bool { return e.is(sent, requestVote) }); election != nil {
-		var read []*record.Variable
-		for _, guard := range guardsOf(election.mark.Message.Execution()) {
-			read = append(read, variablesIn(flowInto(guard.Result(0)))...)
+	b.findTimer()
+}
+
+// findLastApplied finds the counter from which the index in an ApplyMsg is computed.
+func (b *recordingBuilder) findLastApplied() {
+	isCounter := func(v *record.Variable) bool { return isNumber(v) && hasChanged(v) }
+	for e := range record.Executions(endOfRun) {
+		if message := applyMessage(e); message != nil {
+			flow := flowInto(cmp.Or(message.Field("CommandIndex"), message.Field("Index")).Value())
+			b.assign(appliedVar, isCounter, variablesIn(flow)...)
 		}
-		b.assign(timerVar, func(v *record.Variable) bool { return v.GoType == reflect.TypeFor[time.Time]() }, read...)
-		isSetByKill := func(s *record.Site) bool { return s.Name() == "Kill" }
-		b.assign(timerVar, func(v *record.Variable) bool {
-			return hasChanged(v) && !slices.ContainsFunc(record.Sites(assigns(v.Name)), isSetByKill)
-		}, read...)
+		if b.roles[appliedVar] != "" {
+			return
+		}
 	}
+}
+
+// findTimer finds the election timer among the variables that the conditions before an election read. It prefers a
+// time, but some Rafts count ticks or set a flag.
+func (b *recordingBuilder) findTimer() {
+	election := lastEvent(b.history, func(e *event) bool { return e.is(sent, requestVote) })
+	if election == nil {
+		return
+	}
+	var read []*record.Variable
+	for _, guard := range guardsOf(election.mark.Message.Execution()) {
+		read = append(read, variablesIn(flowInto(guard.Result(0)))...)
+	}
+	b.assign(timerVar, func(v *record.Variable) bool { return v.GoType == reflect.TypeFor[time.Time]() }, read...)
+	isInKill := func(s *record.Site) bool { return s.Name() == "Kill" }
+	b.assign(timerVar, func(v *record.Variable) bool {
+		return hasChanged(v) && !slices.ContainsFunc(record.Sites(assigns(v.Name)), isInKill)
+	}, read...)
 }
 
 // findByValue finds votedFor, which takes on the number of each candidate that gets a vote, and the variable that takes
@@ -185,9 +211,9 @@ func (b *recordingBuilder) findRoles() {
 func (b *recordingBuilder) findByValue(all []*record.Variable) {
 	votes := map[string]int{}
 	for i := range b.history {
-		if e := &b.history[i]; e.is(handled, requestVote) && e.reply.yes && e.mark.Step != nil {
+		if e := &b.history[i]; e.accepts(requestVote) && e.mark.Step != nil {
 			for _, w := range e.mark.Step.Writes {
-				if w.Size == int64(e.peer) {
+				if w.Int == int(e.peer) {
 					votes[w.Variable.Name]++
 				}
 			}
@@ -197,8 +223,7 @@ func (b *recordingBuilder) findByValue(all []*record.Variable) {
 	b.assign(voteVar, func(v *record.Variable) bool { return isNumber(v) && votes[v.Name] > 0 }, all...)
 	if i := b.events.lastBefore(b.events.next, func(e *event) bool { return e.kind == snapshotTaken }); i >= 0 {
 		b.assign(snapshotVar, func(v *record.Variable) bool {
-			return isNumber(v) && v.Last.Size == int64(b.events.at(i).index) &&
-				slices.ContainsFunc(v.Last.Step.Writes, b.isWriteOf(logVar))
+			return isNumber(v) && v.Last.Int == b.events.at(i).index && b.stepWrites(v.Last.Step, logVar)
 		}, all...)
 	}
 }
@@ -214,10 +239,12 @@ func (b *recordingBuilder) findState(all []*record.Variable) {
 	}, all...)
 	b.assign(stateVar, func(v *record.Variable) bool { // with a bug, its values may not tell the roles apart
 		b.states = nil
-		isNamed := slices.Contains([]string{"state", "role", "status"}, strings.ToLower(shortName(v.Name)))
-		return isNamed || inGetState(func(o *record.Operand) bool {
-			return o.Name == shortName(v.Name) && o.Parent != nil && o.Parent.Kind == "==" && o.Name != "me" && o.Name != "dead"
-		})
+		name := shortName(v.Name)
+		if name == "me" || name == "dead" { // GetState may also compare leaderId with me, or call killed
+			return false
+		}
+		isCompared := func(o *record.Operand) bool { return o.Name == name && o.Parent != nil && o.Parent.Kind == "==" }
+		return slices.Contains([]string{"state", "role", "status"}, strings.ToLower(name)) || inGetState(isCompared)
 	}, all...)
 }
 
@@ -281,11 +308,16 @@ func (b *recordingBuilder) isWriteOf(r role) func(*record.Write) bool {
 	return func(w *record.Write) bool { return w.Variable.OfRaft && w.Variable.Name == b.roles[r] }
 }
 
+// stepWrites reports whether a step changed a variable.
+func (b *recordingBuilder) stepWrites(s *record.Step, r role) bool {
+	return slices.ContainsFunc(s.Writes, b.isWriteOf(r))
+}
+
 // correctState replaces the role and the term that an event implies by those that the server's variables had.
 func (b *recordingBuilder) correctState(e *event, state TimelineEvent) {
 	seq := endOf(e.mark)
 	if w := b.valueAt(e.server, termVar, seq); w != nil && isInt(w.Variable.GoType) {
-		state["term"] = int(w.Size)
+		state["term"] = w.Int
 	}
 	w := b.valueAt(e.server, stateVar, seq)
 	switch {
@@ -294,42 +326,6 @@ func (b *recordingBuilder) correctState(e *event, state TimelineEvent) {
 	case b.states[w.Value] == "leader" && state["role"] == nil: // the trace shows an election with the first heartbeat
 	default:
 		state["role"] = b.states[w.Value]
-	}
-}
-
-// firstIndex returns the index of the first element of a server's log at a sequence number. It returns false if the
-// recording does not show how the Raft numbers its entries.
-func (b *recordingBuilder) firstIndex(id int8, seq int) (int, bool) {
-	log := b.valueAt(id, logVar, seq)
-	if log == nil || log.Log == nil {
-		return 0, false
-	}
-	if log.Log.LastIndex > 0 {
-		return log.Log.LastIndex - int(log.Size) + 1, true
-	}
-	first := b.logOffset
-	if snapshot := b.valueAt(id, snapshotVar, seq); snapshot != nil {
-		first += int(snapshot.Size)
-	}
-	return first, b.knowsOffset && (!b.hasSnapshots || b.roles[snapshotVar] != "")
-}
-
-// findLogOffset compares the indexes that Start returned with the lengths of the log.
-func (b *recordingBuilder) findLogOffset() {
-	var offsets []int
-	for _, e := range b.history {
-		if e.kind != started || e.mark.Step == nil {
-			continue
-		}
-		if i := slices.IndexFunc(e.mark.Step.Writes, b.isWriteOf(logVar)); i >= 0 {
-			w := e.mark.Step.Writes[i]
-			first, _ := b.firstIndex(e.server, w.Seq)
-			offsets = append(offsets, e.index-int(w.Size)+1-first)
-		}
-	}
-	b.knowsOffset = len(slices.Compact(offsets)) == 1
-	if b.knowsOffset {
-		b.logOffset = offsets[0]
 	}
 }
 

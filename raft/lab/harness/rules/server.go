@@ -154,6 +154,9 @@ func (s *server) restart(incarnation, restoredIndex int, now time.Duration) {
 	}
 }
 
+// isDeposed reports whether a higher term has reached the server than the last in which it acted as leader.
+func (s *server) isDeposed() bool { return s.heard.term > s.electedTerm }
+
 // isRunning reports whether the given incarnation is the current one and has not crashed.
 func (s *server) isRunning(incarnation int) bool { return s.up && s.incarnation == incarnation }
 

@@ -387,22 +387,22 @@ func (b *timelineBuilder) convert(e *event, later []event) {
 			update(TimelineEvent{})
 		}
 	case lost:
-		b.add(e.at, "lost", TimelineEvent{"message": messageID(e.call, e.flag), "why": e.why.String()})
+		b.add(e.at, "lost", TimelineEvent{"message": messageID(e.call, e.wasHandled), "why": e.why.String()})
 	case started:
-		b.commands[entryID{e.index, e.term}] = e.label
+		b.commands[entryID{e.index, e.term}] = e.command
 		update(TimelineEvent{"role": "leader", "term": e.term})
 		b.setEntries(e.at, id, e.index, e.term)
 		b.add(e.at, "note", TimelineEvent{"server": id, "text": e.text(), "by": "test"})
 	case stateSeen:
 		role := "follower"
-		if e.flag {
+		if e.isLeader {
 			role = "leader"
 		} else if b.states[id]["role"] == "candidate" {
 			role = "candidate"
 		}
 		update(TimelineEvent{"role": role, "term": e.term})
 	case applied, snapshotApplied:
-		b.applied[id][e.index] = e.label
+		b.applied[id][e.index] = e.command
 		b.compareApplied(e.at, id, e.index, e.index)
 		update(TimelineEvent{"lastApplied": e.index, "commitIndex": e.index})
 	case snapshotTaken:
@@ -412,6 +412,6 @@ func (b *timelineBuilder) convert(e *event, later []event) {
 	case disconnected, connected:
 		update(TimelineEvent{"cut": e.kind == disconnected})
 	case noted:
-		b.add(e.at, "note", TimelineEvent{"text": e.label, "by": "raft", "server": serverOrNil(id)})
+		b.add(e.at, "note", TimelineEvent{"text": e.note, "by": "raft", "server": serverOrNil(id)})
 	}
 }

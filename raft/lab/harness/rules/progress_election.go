@@ -1,0 +1,221 @@
+package rules
+
+import (
+	"cmp"
+	"math/bits"
+	"slices"
+)
+
+// This file has the steps of progress by which a cluster elects a leader, and keeps it.
+
+// elect finds the last step of an election that is missing, because a later one shows that the earlier ones happened.
+func (p *progress) elect() *Finding { return cmp.Or(p.takeOffice(), p.grantVote(), p.campaign()) }
+
+// campaign finds a server that does not ask for votes. If all do, it names the last election, which no one won.
+func (p *progress) campaign() *Finding {
+	asks := func(e *event) bool { return (e.is(sent, requestVote) || e.is(sent, preVote)) && e.peer != e.server }
+	for _, id := range p.reachable {
+		e := cmp.Or(p.lastAt(id, asks), &event{at: p.since})
+		isSilent := e.kind != sent || p.now-e.at > settleTime
+		if isSilent && !p.servers[id].lastState.isLeader { // a leader that sends no heartbeats is right not to ask
+			return p.stalled(id, nil, notCampaigning, "has asked no other server for a vote since %s",
+				seconds(e.at)).withHints(NeverCampaigns)
+		}
+	}
+	e := p.last(asks)
+	if e == nil {
+		return nil
+	}
+	heartbeat := cmp.Or(p.last(func(e *event) bool { return e.is(sent, appendEntries) }), &event{at: p.since})
+	return p.stalled(e.server, e, campaigned, "asked for votes in term %d, but no connected server has sent "+
+		"AppendEntries since %s", e.args.term, seconds(heartbeat.at))
+}
+
+// grantVote finds a refusal that neither the term, an earlier vote nor the logs account for.
+func (p *progress) grantVote() *Finding {
+	e := p.last(func(e *event) bool {
+		refuses := e.is(handled, requestVote) && !e.reply.yes && !e.reply.opaque
+		return refuses && !p.mayRefuse(e)
+	})
+	if e == nil {
+		return nil
+	}
+	f := p.stalled(e.server, e, refused, "did not grant server %d its vote in term %d; it had not granted that vote "+
+		"to another server", e.peer, e.args.term)
+	if frames := e.code.studentFrames(); len(frames) > 0 {
+		f.code = &frames[0]
+	}
+	return f
+}
+
+// mayRefuse reports whether a correct server could have refused the vote in the event.
+func (p *progress) mayRefuse(e *event) bool {
+	voter, candidate, term := p.servers[e.server], p.servers[e.peer], p.modelTerm(e.args.term)
+	_, hasLeader := p.leaders[term]
+	if hasLeader || e.at >= p.endOfTerm(e.args.term) { // the vote no longer matters
+		return true
+	}
+	if vote, voted := voter.votes[term]; voted && vote.at <= e.at {
+		return true
+	}
+	if candidate.lastAppended.olderThan(voter.lastAppended) {
+		return true
+	}
+	// A rival has voted for itself, even if its own requests leave only after this one has arrived.
+	ownRequest := p.lastAt(e.server, func(own *event) bool {
+		return own.kind == sent && own.args.term >= e.args.term && own.at < e.at+2*MaxDelay
+	})
+	return ownRequest != nil
+}
+
+// takeOffice finds a candidate that received a majority of votes in time, and did not act as leader.
+func (p *progress) takeOffice() (f *Finding) {
+	votes := map[voteRequest]uint64{}
+	for i, e := range p.recent {
+		if !e.isAccepted(requestVote) || e.peer == e.server { // some candidates send themselves a request
+			continue
+		}
+		if p.endOfTerm(e.args.term)-e.at < handOver {
+			continue
+		}
+		election := voteRequest{e.args.term, int(e.server)}
+		votes[election] |= 1 << e.peer
+		n := bits.OnesCount64(votes[election])
+		if p.isMajority(n+1) && p.servers[e.server].electedTerm < p.modelTerm(e.args.term) {
+			f = p.stalled(e.server, &p.recent[i], notElected, "did not act as leader of term %d; it had received the "+
+				"votes of %d of the %d other servers", e.args.term, n, len(p.servers)-1)
+		}
+	}
+	if f != nil { // the page finds the gap at fault by the rule
+		p.suspect(NotElected, assumeNothing, f.Server, "received a majority of votes, but did not act as leader")
+	}
+	return f
+}
+
+// reportOffice finds a server that sends heartbeats, although its GetState says that it is not the leader.
+func (p *progress) reportOffice(leads *event) *Finding {
+	s := p.servers[leads.server]
+	deniesOffice := !s.lastState.isLeader && s.lastState.at > s.leaderSince
+	if leads.kind != sent || !deniesOffice || s.heard.term > s.leaderTerm {
+		return nil
+	}
+	return p.stalled(leads.server, leads, resultOf("GetState"), "had sent %v in term %d, but its GetState returned "+
+		"false at %s", leads.args.kind, leads.args.term, seconds(s.lastState.at))
+}
+
+// stepDown finds a leader that goes on after a message with a higher term.
+func (p *progress) stepDown() *Finding {
+	leads := p.last(func(e *event) bool { return actsAsLeader(e) && e.at > p.endOfTerm(e.leaderTerm())+reactionTime })
+	if leads == nil || p.now-leads.at > settleTime {
+		return nil
+	}
+	id, term := leads.server, leads.leaderTerm()
+	// A request that was prepared before the higher term arrived may still leave shortly afterwards.
+	e := p.lastAt(id, func(e *event) bool { return e.receivesTermAbove(term) && e.at < leads.at-longWait })
+	if e == nil {
+		return nil
+	}
+	return p.stalled(id, e, handling(termVar), "received term %d from server %d at %s, but acted as leader "+
+		"of term %d at %s", e.receivedTerm(), e.peer, seconds(e.at), term, seconds(leads.at))
+}
+
+// passOnTerm finds a server that keeps a higher term from a deposed leader.
+func (p *progress) passOnTerm() *Finding {
+	e := p.last(func(e *event) bool {
+		if !e.is(handled, appendEntries) || p.now-e.at >= reactionTime {
+			return false
+		}
+		s := p.servers[e.server]
+		hasLongKnownHigherTerm := s.term > p.modelTerm(e.args.term) && s.termSince < e.at-settleTime
+		return hasLongKnownHigherTerm && e.reply.term <= e.args.term
+	})
+	if e == nil {
+		return nil
+	}
+	return p.stalled(e.server, e, func(q *chainBuilder) { q.addField(e, termField) }, "answered AppendEntries of term "+
+		"%d from server %d without a higher term, although it had seen one", e.args.term, e.peer)
+}
+
+// stayLeader finds the last election that was started against a reachable leader.
+func (p *progress) stayLeader() (f *Finding) {
+	var leads *event
+	for i := range p.recent {
+		switch e := &p.recent[i]; {
+		case !slices.Contains(p.reachable, e.server):
+		case actsAsLeader(e) && (leads == nil || e.leaderTerm() > leads.leaderTerm()):
+			leads = e
+		case leads != nil && e.is(sent, requestVote) && e.args.term == leads.leaderTerm()+1:
+			f, leads = cmp.Or(p.deposed(leads, e), f), nil
+		}
+	}
+	return f
+}
+
+// deposed says why an election began although there was a leader: the leader itself campaigned, a follower did so soon
+// after a heartbeat, or the leader sent none. It returns nil if the network is to blame.
+func (p *progress) deposed(leads, election *event) *Finding {
+	leader, id, term := leads.server, election.server, leads.leaderTerm()
+	isHeartbeat := func(e *event) bool { return e.args.kind != requestVote && e.args.term == term && e.at <= election.at }
+	heard := p.lastAt(id, func(e *event) bool { return e.kind == handled && isHeartbeat(e) })
+	last := cmp.Or(p.last(func(e *event) bool { return e.kind == sent && e.peer == id && isHeartbeat(e) }), leads)
+	switch {
+	case id == leader:
+		return p.stalled(id, election, campaigned, "acted as leader of term %d, and then asked for votes in term %d",
+			term, term+1)
+	case heard != nil && election.at-heard.at < 2*minTimeout:
+		return p.stalled(id, heard, timedOut(election), "asked for votes in term %d, %s after it had answered %v from "+
+			"server %d in term %d", term+1, millis(election.at-heard.at), heard.args.kind, heard.peer,
+			term).withHints(TimerNotReset)
+	case election.at-last.at < 2*minTimeout: // the network has lost the heartbeats
+		return nil
+	}
+	return p.stalled(leader, last, notSending(election.at),
+		"had acted as leader of term %d, but in that term sent server %d no "+
+			"AppendEntries between %s and %s, when that server asked for votes",
+		term, id, seconds(last.at), seconds(election.at)).withHints(NoHeartbeats)
+}
+
+// keepLeaders diagnoses a test that ran out of time although each step happened in the end. It applies stayLeader to
+// each earlier period in which the cluster did not change. One needless election does not explain so much time.
+func (p progress) keepLeaders(kind Kind) (last *Finding) {
+	const minPeriods = 3
+	if kind != Timeout {
+		return nil
+	}
+	begin, periods := 0, 0
+	p.reachable = nil
+	for i, e := range p.history {
+		if e.is(sent, unknownRPC) {
+			return nil
+		}
+		if !changesCluster(e) {
+			continue
+		}
+		p.recent, begin = p.history[begin:i], i
+		if f := p.stayLeader(); f != nil {
+			periods++
+			if periods >= minPeriods {
+				last = f
+			}
+		}
+		p.reachable = slices.DeleteFunc(p.reachable, func(id int8) bool { return id == e.server })
+		if e.kind == connected {
+			p.reachable = append(p.reachable, e.server)
+		}
+	}
+	return last
+}
+
+// interrupted describes an election, with the request that should have postponed it if there is one.
+func (p *progress) interrupted(election *event, suffix string) *Finding {
+	id, term := election.server, election.args.term
+	e := p.lastAt(id, func(e *event) bool {
+		isEarlier := e.at <= election.at && e.args.term < term
+		return e.kind == handled && e.reply.yes && isEarlier
+	})
+	if e != nil && election.at-e.at < minTimeout {
+		return p.stalled(id, e, timedOut(election), "asked for votes in term %d, %s after it had accepted %v from "+
+			"server %d%s", term, millis(election.at-e.at), e.args.kind, e.peer, suffix)
+	}
+	return p.stalled(id, election, campaigned, "asked for votes in term %d at %s%s", term, seconds(election.at), suffix)
+}

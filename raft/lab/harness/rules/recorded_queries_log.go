@@ -1,0 +1,167 @@
+package rules
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"tabraft/raft/lab/harness/record"
+)
+
+// This file has the queries about replicating, committing and applying entries.
+
+// misstatedLog asks for the field in which the event's request differs from its sender's log, if there is one.
+func misstatedLog(q *chainBuilder) {
+	e := q.stepOfCall(q.event, sent)
+	line := fieldOf(e, logTermField).Execution()
+	if line == nil {
+		return
+	}
+	log, isNumbered := q.logAt(e.server, line.Seq)
+	if !isNumbered {
+		return
+	}
+	index := e.args.index
+	understates := e.args.kind == requestVote && index < log.lastIndex() // a leader may name any of its entries
+	switch {
+	case index > log.lastIndex() || understates:
+		q.addField(e, indexField)
+	case index > log.first && log.termAt(index) != e.args.logTerm: // the first element may be a dummy with any term
+		q.addField(e, logTermField)
+	}
+}
+
+// rejected asks the follower why it rejected a request that matched its log. Any other rejection is correct, so the
+// question then goes to the leader.
+func rejected(q *chainBuilder) {
+	misstatedLog(q)
+	if q.matches() {
+		refused(q)
+		return
+	}
+	q.consider(logVar)
+	notContinued(q)
+}
+
+// matches reports whether the event's server had the entry that precedes those of the request.
+func (q *chainBuilder) matches() bool {
+	e := q.event
+	if !e.is(handled, appendEntries) {
+		return false
+	}
+	log, isNumbered := q.logAt(e.server, e.mark.Seq)
+	return e.args.index == 0 || isNumbered && log.termAt(e.args.index) == e.args.logTerm
+}
+
+// notContinued asks what the leader made of a reply like the event's.
+func notContinued(q *chainBuilder) {
+	q.offender = q.server(int(q.event.peer))
+	reply := lastEvent(q.history, func(e *event) bool {
+		isAlike := e.args == q.event.args && e.reply == q.event.reply
+		return e.kind == replied && e.peer == q.event.server && isAlike
+	})
+	if reply != nil {
+		q.whyUnchanged(nextVar, reply)
+	}
+	sentField(indexField)(q)
+}
+
+// lostEntries asks for the write that last shortened the log, unless the entry in question was still there.
+func lostEntries(q *chainBuilder) {
+	truncates := func(w *record.Write) bool {
+		shortens := !w.Initial && w.Previous != nil && w.Len < w.Previous.Len
+		return shortens && !q.stepWrites(w.Step, snapshotVar) // a snapshot is right to shorten the log
+	}
+	writes := q.writes(logVar)
+	if q.matches() {
+		refused(q)
+	} else if i := slices.IndexFunc(writes, truncates); i >= 0 {
+		q.whyWritten(writes[i])
+	}
+	lastWrite(logVar)(q)
+}
+
+// notAnnounced asks why a follower's last request had an old leaderCommit: the leader set it so, or fell silent.
+func notAnnounced(q *chainBuilder) {
+	if q.recorded.Time()-q.event.at > reactionTime {
+		notSending(q.event.at + reactionTime)(q)
+	}
+	sentField(commitField)(q)
+}
+
+// notApplied asks why the server did not commit an index after the event or, if it did, why it did not apply it.
+func notApplied(index int) query {
+	return func(q *chainBuilder) {
+		e, commit := q.event, named(q.offender, q.roles[commitVar]).Before(endOfRun)
+		if commit == nil || q.events.numbering.highest(ownIndex(commit.Int)) >= index {
+			from := cmp.Or(commit, &record.Write{At: e.at})
+			ran := slices.DeleteFunc(q.ranBetween(from.At, from.At+reactionTime), func(e *record.Execution) bool {
+				return e.ID < from.ID
+			})
+			q.whyIdle(ran, appliesCommands, commit)
+			return
+		}
+		if e.kind == replied { // a leader may count the replicas on another goroutine
+			q.consider(matchVar)
+			target := assigns(commit.Variable.Name)
+			if q.whyNot(q.ranFor(e), target) || q.whyNot(q.ranBetween(e.at, e.at+reactionTime/2), target) {
+				return
+			}
+		}
+		q.whyUnchanged(commitVar, e)
+	}
+}
+
+// applier asks for the ApplyMsgs in the evidence.
+func applier(q *chainBuilder) {
+	for _, e := range slices.Backward(q.evidence) {
+		if message := q.sendOf(&e); e.isApply() && message != nil {
+			send := message.Ref.Execution()
+			q.add(send.Line, fmt.Sprintf("sent index %d to the service", e.index))
+			q.addGuard(send)
+			other := q.newChain(send.Step.Server, send.Seq)
+			other.consider(logVar, appliedVar)
+			q.reads = append(q.reads, other.reads...)
+		}
+	}
+	if len(q.chain) == 0 {
+		lastRun(appliesCommands)(q)
+	}
+}
+
+// sendOf returns the ApplyMsg of an event in which a server applied something, or nil.
+func (b *recordingBuilder) sendOf(apply *event) *record.Value {
+	server := b.server(int(apply.server))
+	for e := range record.Executions(apply.mark.Seq) {
+		if e.Step.Server != server || applyMessage(e) == nil {
+			continue
+		}
+		for _, name := range []string{"CommandIndex", "Index", "SnapshotIndex"} {
+			index := reflect.ValueOf(applyMessage(e).Data).FieldByName(name)
+			if index.CanInt() && index.Int() == int64(apply.index) {
+				return applyMessage(e)
+			}
+		}
+	}
+	return nil
+}
+
+// appliesCommands selects the statements that build an ApplyMsg for a command.
+func appliesCommands(s *record.Site) bool {
+	isApplyMsg := func(o *record.Operand) bool {
+		return o.Kind == record.Literal && strings.Contains(o.Text, "ApplyMsg{")
+	}
+	isForSnapshot := func(o *record.Operand) bool { return strings.Contains(strings.ToLower(o.Text), "snapshotvalid") }
+	return assigns("CommandIndex")(s) || s.Has(isApplyMsg) && !s.Has(isForSnapshot)
+}
+
+// misplaced asks why a command was not applied at the index that Start returned. If the leader sent it at that index,
+// then Start was right.
+func misplaced(q *chainBuilder) {
+	if q.confirmed&assumeIndexes == 0 {
+		resultOf("Start")(q)
+	}
+	applier(q)
+}
