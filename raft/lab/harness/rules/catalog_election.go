@@ -155,8 +155,8 @@ var TermWentBack = define("term-decreased", ruleInfo{
 	explains:  ranks{LostCommand: 4, ApplyDiffers: 4},
 	causes:    []Rule{StateMachineSafety, ConflictKept, LogWentBack, OldTermVote},
 	evidence: []evidenceFunc{func(trigger, e *event) bool {
-		setTerm := trigger.is(sent, requestVote) && e.server == trigger.server && e.kind == replied &&
-			e.args.term < e.reply.term && e.reply.term == trigger.args.term-1
+		bringsHigherTerm := e.server == trigger.server && e.kind == replied && e.args.term < e.reply.term
+		setTerm := bringsHigherTerm && trigger.is(sent, requestVote) && e.reply.term == trigger.args.term-1
 		return setTerm || knewHigherTerm(trigger, e)
 	}},
 })

@@ -40,8 +40,10 @@ var LogNotSaved = define("log-not-persisted", ruleInfo{
 	hint2:     "Find every line that changes the log, including the one in Start.",
 	certain:   true,
 	evidence: []evidenceFunc{func(trigger, e *event) bool {
-		return trigger.kind == sent && acknowledgedMore(trigger,
-			e) || trigger.kind == applied && e.kind == started && e.server == trigger.server
+		if trigger.kind == applied {
+			return e.kind == started && e.server == trigger.server
+		}
+		return trigger.kind == sent && acknowledgedMore(trigger, e)
 	}},
 })
 

@@ -63,7 +63,8 @@ var ResendsMatched = define("resends-acknowledged-entries", ruleInfo{
 	hint2:    "Compute matchIndex from the request that was answered, not from the current log.",
 	explains: ranks{NoAgreement: 19, TooManyRPCs: 6, TooManyBytes: 1},
 	evidence: []evidenceFunc{func(trigger, e *event) bool {
-		return sameLink(trigger, e) && e.kind == replied && e.args.kind != requestVote && !e.reply.no
+		acknowledges := e.kind == replied && e.args.kind != requestVote && !e.reply.no
+		return sameLink(trigger, e) && acknowledges
 	}},
 })
 

@@ -51,7 +51,9 @@ func (o *Observer) isConnected(f Finding, kind Kind) bool {
 	}
 	canProduce := catalog[f.Rule].explains[kind] > 0
 	for _, c := range consequences {
-		canProduce = canProduce || f.provable && slices.Contains(c.rules, f.Rule) && slices.Contains(c.failures, kind)
+		if f.provable && slices.Contains(c.rules, f.Rule) && slices.Contains(c.failures, kind) {
+			canProduce = true
+		}
 	}
 	if f.Certain && slices.Contains(losesEntries, f.Rule) && !canProduce {
 		i := slices.IndexFunc(o.findings, func(f Finding) bool { return f.Rule == NoBackup })
@@ -104,7 +106,8 @@ func (o *Observer) hadEffect(rule Rule, kind Kind) bool {
 	case VoteNotSaved:
 		return restarted && twoLeaders
 	case TermNotSaved:
-		return restarted && (twoLeaders || o.termForgotten && kind != TwoLeaders)
+		wentBack := o.termForgotten && kind != TwoLeaders
+		return restarted && (twoLeaders || wentBack)
 	case LogNotSaved:
 		return restarted
 	case StaleLogVote:
@@ -119,14 +122,19 @@ func (o *Observer) hadEffect(rule Rule, kind Kind) bool {
 }
 
 // guesses lists the rules whose findings are inferred from something that did not happen. They are
-// never a diagnosis, because progress.go finds the missing step itself.
+// never a diagnosis, because firstMissingStep finds the missing step itself.
 var guesses = []Rule{SlowBackup, NoBackup, VoteRefused, NotElected, AppendRefused, NotCommitted}
 
 // brokenRule is like cause, but returns only a finding that can be a diagnosis.
 func (o *Observer) brokenRule(kind Kind) *Finding {
 	return o.cause(kind, func(f Finding) bool {
-		return o.isPlausible(f) && !slices.Contains(guesses, f.Rule) && (f.Certain || kind != Panicked) &&
-			!(slices.Contains(stalls, kind) && f.Rule == ResendsMatched)
+		switch {
+		case kind == Panicked && !f.Certain: // the line of the panic says more than a suspicion
+			return false
+		case slices.Contains(stalls, kind) && f.Rule == ResendsMatched: // the missing step says more than the waste
+			return false
+		}
+		return o.isPlausible(f) && !slices.Contains(guesses, f.Rule)
 	})
 }
 
@@ -145,8 +153,8 @@ func (o *Observer) cause(kind Kind, isEligible func(Finding) bool) *Finding {
 	for cause := first(func(f Finding) bool { return f.Certain && o.isConnected(f, kind) }); cause != nil; {
 		best = cause
 		cause = first(func(f Finding) bool {
-			return f.firstSeen <= best.firstSeen && slices.Contains(catalog[f.Rule].causes, best.Rule) &&
-				o.occurred[f.Rule].last >= o.contestedSince && o.hadEffect(f.Rule, kind)
+			leadsToBest := f.firstSeen <= best.firstSeen && slices.Contains(catalog[f.Rule].causes, best.Rule)
+			return leadsToBest && o.occurred[f.Rule].last >= o.contestedSince && o.hadEffect(f.Rule, kind)
 		})
 	}
 	if best != nil {
@@ -154,8 +162,8 @@ func (o *Observer) cause(kind Kind, isEligible func(Finding) bool) *Finding {
 	}
 	for _, f := range o.findings {
 		rank := catalog[f.Rule].explains[kind]
-		if rank > 0 && isEligible(f) && o.isConnected(f, kind) &&
-			(best == nil || rank < catalog[best.Rule].explains[kind]) {
+		isBetter := rank > 0 && (best == nil || rank < catalog[best.Rule].explains[kind])
+		if isBetter && isEligible(f) && o.isConnected(f, kind) {
 			best = &f
 		}
 	}
@@ -176,8 +184,9 @@ func (o *Observer) secondaryFindings(cause *Finding, kind Kind) (all []Finding) 
 	for _, f := range o.findings {
 		sameRule := func(other Finding) bool { return other.Rule == f.Rule }
 		f.Unrelated = !o.isConnected(f, kind)
-		if (cause == nil || !sameRule(*cause)) && !slices.ContainsFunc(all, sameRule) &&
-			(f.Certain || !f.Unrelated && catalog[f.Rule].explains[kind] > 0 && o.isPlausible(f)) {
+		isListed := cause != nil && sameRule(*cause) || slices.ContainsFunc(all, sameRule)
+		isSuspected := !f.Unrelated && catalog[f.Rule].explains[kind] > 0 && o.isPlausible(f)
+		if !isListed && (f.Certain || isSuspected) {
 			all = append(all, f)
 		}
 	}

@@ -105,7 +105,8 @@ func (k *appendChecker) onHandled(c *call, s *server) {
 	k.heartbeatsSucceed = k.heartbeatsSucceed || c.reply.yes && c.count == 0
 	// A server may accept the entries, learn of a higher term, and only then reply negatively.
 	termRoseMeanwhile := c.reply.term > c.term && !k.isStale(c, s)
-	if !c.reply.no || k.confirmed&assumeAcks == 0 || termRoseMeanwhile || k.isNeutral(c) {
+	isRejection := c.reply.no && k.confirmed&assumeAcks != 0 && !k.isNeutral(c)
+	if !isRejection || termRoseMeanwhile {
 		s.mayAccept(c)
 	} else if c.reply.term <= c.term {
 		s.possible.addRequest(c) // despite the rejection, s may have kept some of the entries
@@ -208,8 +209,8 @@ func (k *appendChecker) checkRejection(c *call, s *server) {
 	if !s.log.has(c.logPosition()) && c.term >= s.term {
 		s.log.truncateFrom(c.index, k.now) // the follower may delete the conflicting entries
 	}
-	if !current || c.overtaken || s.acked != (entryID{c.index, c.term}) || !k.before(s.ackedAt, c.deliveredAt) ||
-		k.isNeutral(c) {
+	followsAck := s.acked == entryID{c.index, c.term} && k.before(s.ackedAt, c.deliveredAt) && !c.overtaken
+	if !current || !followsAck || k.isNeutral(c) {
 		return
 	}
 	rule := cmp.Or(truncationRule(s.shortOfAcked), AcknowledgedLost)
@@ -233,17 +234,21 @@ func (k *appendChecker) onReply(c *call, known entryID) {
 	if len(c.entries) > 0 && known.olderThan(c.lastEntry()) {
 		*awaiting = c
 	}
-	if old := *rejected; c.reply.yes {
+	old := *rejected
+	isRepeat := old != nil && old.term == c.term && old.index == c.index
+	if c.reply.yes {
 		*rejected = nil
-	} else if c.reply.no && len(c.deferred) > 0 && (old == nil || old.term != c.term || old.index != c.index) {
+	} else if c.reply.no && len(c.deferred) > 0 && !isRepeat {
 		*rejected = c
 	}
 }
 
 // onSent infers from a leader's next AppendEntries whether the leader treated the previous reply as a success.
 func (k *appendChecker) onSent(c *call) {
-	if old := k.rejected[c.from][c.to]; old != nil && old.term == c.term && c.hasLog && c.index < old.index {
-		k.add(old.deferred...)
+	rejected := k.rejected[c.from][c.to]
+	followsRejection := rejected != nil && rejected.term == c.term
+	if followsRejection && c.hasLog && c.index < rejected.index {
+		k.add(rejected.deferred...)
 	}
 	old := k.awaiting[c.from][c.to]
 	if old == nil || !c.hasLog || old.term != c.term {

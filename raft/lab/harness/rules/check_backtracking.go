@@ -36,8 +36,9 @@ func (k *backtrackChecker) onReply(c *call) {
 	if c.reply.yes {
 		*b = backtrack{}
 	}
-	if !c.reply.no || c.reply.term > c.term || k.servers[c.to].term > c.term || !c.hasLog ||
-		k.appendChecker.isNeutral(c) {
+	isStale := c.reply.term > c.term || k.servers[c.to].term > c.term
+	isRejection := c.reply.no && !k.appendChecker.isNeutral(c)
+	if !isRejection || isStale || !c.hasLog {
 		return // not a log mismatch
 	}
 	switch {
@@ -58,7 +59,8 @@ func (k *backtrackChecker) onReply(c *call) {
 			k.add(old.deferred...)
 		}
 		k.suspect(NoBackup, assumeAcks, c.from, "repeated a prevLogIndex to server %d; "+
-			"its AppendEntries of term %d with prevLogIndex %d was rejected %d times", c.to, c.term, c.ownIndex(), b.repeats)
+			"its AppendEntries of term %d with prevLogIndex %d was rejected %d times",
+			c.to, c.term, c.ownIndex(), b.repeats)
 	}
 	if b.singleSteps >= maxSingleSteps {
 		k.suspect(SlowBackup, assumeIndexes|assumeAcks, c.from, "lowered prevLogIndex for server %d one entry at a time; "+
@@ -78,7 +80,9 @@ func (k *backtrackChecker) onSent(c *call, s *server) {
 	}
 	again := min(c.count, max(0, acked-c.index))
 	k.sent, k.resent = k.sent+c.count, k.resent+again
-	redundant := again > 0 && 4*k.resent >= k.sent || c.kind == installSnapshot && 0 < c.index && c.index <= acked
+	resendsOften := again > 0 && 4*k.resent >= k.sent
+	resendsSnapshot := c.kind == installSnapshot && 0 < c.index && c.index <= acked
+	redundant := resendsOften || resendsSnapshot
 	if wasRejected := k.searches[s.id][c.to].term == c.term; redundant && !wasRejected {
 		k.suspect(ResendsMatched, assumeIndexes, s.id, "sent server %d %v with %s; that server had already received "+
 			"the entries up to index %d", c.to, c.kind, c.logFields(), acked)

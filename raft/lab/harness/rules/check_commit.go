@@ -132,8 +132,10 @@ func (k *commitChecker) onApplied(s *server, index int, cmd any) {
 // before it counted its own copy toward the majority, and that a follower's log is known to match the leader's up to
 // the index.
 func (k *commitChecker) checkCommitted(s *server, index int) {
-	if unsaved := k.states[s.id].firstUnsaved; k.cfg.Persistence && 0 < unsaved && unsaved <= index &&
-		s.leaderTerm > 0 && s.leaderTerm >= s.term && index > s.majorityIndex(s.leaderTerm, false) {
+	unsaved := k.states[s.id].firstUnsaved
+	isUnsaved := k.cfg.Persistence && 0 < unsaved && unsaved <= index
+	isLeader := s.leaderTerm > 0 && s.leaderTerm >= s.term
+	if isUnsaved && isLeader && index > s.majorityIndex(s.leaderTerm, false) {
 		k.violation(LogNotSaved, assumeIndexes, s.id, "applied index %d before it persisted that entry; "+
 			"as leader of term %d, its saved state has not changed since Start returned index %d",
 			index, s.leaderTerm, unsaved)
@@ -200,13 +202,16 @@ func (k *commitChecker) onBadApply(s *server, kind Kind, index, previous int) {
 	if i := k.events.lastBefore(k.events.next, isOwnApply); i >= 0 {
 		last = k.events.at(i).kind
 	}
-	switch restored := s.storage.restoredIndex; {
+	restored := s.storage.restoredIndex
+	isAtSnapshot := restored > 0 && previous == restored
+	lacksSnapshot := restored == 0 && previous == 0 && s.storage.snapshotIndex > 0
+	switch {
 	case index < 1:
 		k.suspect(AppliedGap, assumeNothing, s.id, "applied index %d; indexes start at 1", index)
-	case restored > 0 && previous == restored && index <= previous && last == applied:
+	case isAtSnapshot && index <= previous && last == applied:
 		report(AppliedNotRestored, "applied index %d again after a restart; its snapshot already covers index %d",
 			index, previous)
-	case kind == ApplyOrder && index > 1 && restored == 0 && previous == 0 && s.storage.snapshotIndex > 0:
+	case kind == ApplyOrder && index > 1 && lacksSnapshot:
 		report(SnapshotLost, "resumed at index %d after a restart, but its service found no snapshot; "+
 			"its last Save did not have the snapshot up to index %d", index, s.storage.snapshotIndex)
 	case kind == ApplyDiffers:
@@ -216,7 +221,8 @@ func (k *commitChecker) onBadApply(s *server, kind Kind, index, previous int) {
 	case kind == BadSnapshot:
 		report(SnapshotContent, "applied a snapshot for index %d that differs from the one the service created", index)
 	case last == snapshotApplied && index < previous:
-		report(SnapshotRollback, "applied a stale snapshot up to index %d; it had already applied index %d", index, previous)
+		report(SnapshotRollback, "applied a stale snapshot up to index %d; it had already applied index %d",
+			index, previous)
 	case index <= previous && index > 0:
 		report(AppliedTwice, "applied index %d again; it had already applied index %d", index, previous)
 	default:
@@ -239,8 +245,11 @@ func (k *commitChecker) findContestedSince(index int) {
 func (k *commitChecker) checkConflictKept(s *server, index int) {
 	first, known := k.firstApplied[index]
 	id, other := entryID{index, first.term}, k.servers[first.server]
-	if known && !k.hasSnapshots && other != s && s.log.has(id) && s.possible.entries[id] && other.possible.entries[id] &&
-		(s.possible.hasConflict(id) || other.possible.hasConflict(id)) {
+	if !known || k.hasSnapshots || other == s {
+		return
+	}
+	bothHadEntry := s.log.has(id) && s.possible.entries[id] && other.possible.entries[id]
+	if bothHadEntry && (s.possible.hasConflict(id) || other.possible.hasConflict(id)) {
 		k.suspect(ConflictKept, assumeNothing, s.id, "and server %d applied different commands at index %d; "+
 			"both had received or created an entry from term %d there", other.id, index, id.term)
 	}

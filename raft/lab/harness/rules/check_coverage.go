@@ -85,11 +85,12 @@ func (k *coverageChecker) onVoteHandled(c *call, s *server) {
 	v, voted := s.votes[c.term]
 	free, own := !s.hasVoted(c.term), s.log.lastPromised()
 	upToDate := !c.logPosition().olderThan(s.possible.newest)
-	refusesSecond := c.reply.no && voted && v.candidate != c.from && upToDate
+	refusesFitLog := c.reply.no && upToDate
+	refusesSecond := refusesFitLog && voted && v.candidate != c.from
 	switch {
 	case c.reply.no && k.isStale(c, s):
 		k.coverIf(free && upToDate && !s.hasVoted(s.term), RefusesOldVote)
-	case c.reply.no && !voted && c.term == s.leaderTerm && upToDate:
+	case refusesFitLog && !voted && c.term == s.leaderTerm:
 		k.cover(RefusesAsLeader)
 	case refusesSecond && v.incarnation != s.incarnation:
 		k.cover(RemembersVote)
@@ -122,7 +123,8 @@ func (k *coverageChecker) onAppendHandled(c *call, s *server) {
 		k.coverIf(t.cause == byAppend && k.now-t.idleSince > maxTimeout && k.now-t.resetAt < k.timing.shortest,
 			WaitsWhileLeaderIsUp)
 		k.coverIf(k.cfg.Persistence && c.hasNewEntries && s.savedSinceRequest(c), SavesEntries)
-		if short := s.shortOfAcked; short != nil && c.count > 0 && c.term == s.acked.term && c.index >= s.acked.index {
+		continuesAcked := c.count > 0 && c.term == s.acked.term && c.index >= s.acked.index
+		if short := s.shortOfAcked; short != nil && continuesAcked {
 			k.coverIf(short.count == 0, KeepsAfterHeartbeat)
 			k.coverIf(short.count > 0, KeepsAfterOldAppend)
 		}
@@ -148,8 +150,8 @@ func (k *coverageChecker) onElection(c *call, s *server) {
 	if k.cfg.Persistence && s.campaignTerm == 0 && s.termAtRestart > k.states[s.id].highestTerm {
 		own := s.log.lastPromised()
 		k.coverIf(c.term > s.termAtRestart, RemembersTerm)
-		k.coverIf(own.index > 0 && c.hasLog && s.log.changedAt < s.startedAt && !c.logPosition().olderThan(own),
-			RemembersLog)
+		hasOldLog := own.index > 0 && s.log.changedAt < s.startedAt
+		k.coverIf(hasOldLog && c.hasLog && !c.logPosition().olderThan(own), RemembersLog)
 	}
 }
 
@@ -158,8 +160,10 @@ func (k *coverageChecker) onSent(c *call, s *server) {
 	state, b := &k.states[s.id], k.backtrack.searches[s.id][c.to]
 	k.coverIf(state.gotStaleReply && c.term >= s.term, IgnoresOldTerm)
 	state.gotStaleReply = false
-	k.coverIf(c.kind != requestVote && b.term == c.term && b.repeats > 0 && c.index < b.index, DecrementsNextIndex)
-	k.coverIf(c.hasLog && c.index > 0 && c.index == s.possible.compacted && s.mayHave(c.logPosition()), UsesSnapshotIndex)
+	wasRejected := b.term == c.term && b.repeats > 0
+	k.coverIf(c.kind != requestVote && wasRejected && c.index < b.index, DecrementsNextIndex)
+	followsSnapshot := c.hasLog && c.index > 0 && c.index == s.possible.compacted
+	k.coverIf(followsSnapshot && s.mayHave(c.logPosition()), UsesSnapshotIndex)
 }
 
 // onNotLeader is called when GetState says that s is not leader.
@@ -174,7 +178,8 @@ func (k *coverageChecker) onNotLeader(s *server, term int) {
 
 // onReply is called after a reply has reached s and has been counted.
 func (k *coverageChecker) onReply(c *call, s *server) {
-	if c.kind == requestVote && c.reply.yes && c.to != s.id && c.term < s.campaignTerm && k.isMajority(s.votesIn(c.term)) {
+	isVote := c.kind == requestVote && c.reply.yes && c.to != s.id
+	if isVote && c.term < s.campaignTerm && k.isMajority(s.votesIn(c.term)) {
 		k.states[s.id].lateVoteTerm = s.campaignTerm
 	}
 	if c.kind != appendEntries || !c.reply.yes || c.term != s.leaderTerm {

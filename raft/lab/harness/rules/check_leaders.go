@@ -124,7 +124,8 @@ func (k *leaderChecker) onVoteReply(c *call, s *server) {
 	}
 	s.tallies[c.term] = t
 	term := s.campaignTerm
-	if c.reply.yes && k.isMajority(s.votesIn(term)) && s.heard.term == term && cand.won.term < term {
+	isUndecided := s.heard.term == term && cand.won.term < term
+	if isUndecided && c.reply.yes && k.isMajority(s.votesIn(term)) {
 		cand.won = termAt{term, k.now}
 	}
 }
@@ -177,7 +178,8 @@ func (k *leaderChecker) actsAsLeader(s *server, term int) {
 	}
 	for _, other := range k.servers {
 		rival, led := k.elected[voteRequest{term, other.id}]
-		if led && (k.isMajority(min(rival.votes, s.votesIn(term))) || rival.justWon && justWon) {
+		bothWon := k.isMajority(min(rival.votes, s.votesIn(term))) || rival.justWon && justWon
+		if led && bothWon {
 			k.hadTwoLeaders = true
 		} else if led {
 			k.hadUnelectedLeader = true
@@ -217,7 +219,8 @@ func (k *leaderChecker) checkOwnVote(s *server, term int) {
 		return
 	}
 	changedAt := s.storage.changedAt
-	if k.cfg.Persistence && !k.isInitial(term) && (changedAt < 0 || k.before(changedAt, s.lastSeenBelow(term))) {
+	isUnsaved := changedAt < 0 || k.before(changedAt, s.lastSeenBelow(term))
+	if k.cfg.Persistence && !k.isInitial(term) && isUnsaved {
 		k.violation(TermNotSaved, assumeVotes, s.id, "acted as leader of term %d without persisting its term or vote; "+
 			"its saved state has not changed since an earlier term", term)
 	}

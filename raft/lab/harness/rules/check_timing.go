@@ -45,9 +45,11 @@ func (k *timingChecker) onSent(c *call) {
 // onElection is called when s starts an election. The time since its timer was reset is an election timeout, unless
 // the timer may have been reset later, or not at all.
 func (k *timingChecker) onElection(s *server) {
-	switch t, waited := s.timer, k.now-s.timer.resetAt; {
+	t, waited := s.timer, k.now-s.timer.resetAt
+	lostElection := t.cause == byAppend && s.campaigned[t.term]
+	switch {
 	case t.maybeResetAt > t.resetAt || t.staleAppends > 0 || t.refusedVotes > 0:
-	case t.cause == byLeadership || t.cause == byHigherTerm || t.cause == byAppend && s.campaigned[t.term]:
+	case t.cause == byLeadership || t.cause == byHigherTerm || lostElection:
 	case t.cause == byRestart || t.cause == byElection || waited >= minTimeout:
 		k.shortest = min(k.shortest, waited)
 	}

@@ -58,7 +58,8 @@ func (k *voteChecker) checkReplyTerm(c *call, s *server) {
 	if c.reply.term > 0 {
 		k.onTermShown(s, c.reply.term)
 	}
-	if c.reply.term != 0 && c.reply.term == c.term && k.isStale(c, s) && s.statedTerm > c.term {
+	echoesTerm := c.reply.term != 0 && c.reply.term == c.term
+	if echoesTerm && k.isStale(c, s) && s.statedTerm > c.term {
 		k.suspect(TermWentBack, assumeNothing, s.id, "replied with the stale term %d; it had seen term %d by %s",
 			c.term, s.term, seconds(s.termSince))
 	}
@@ -116,8 +117,9 @@ func (k *voteChecker) checkGrant(c *call, s *server) {
 			c.from, c.term, s.term, seconds(s.termSince))
 	}
 	// Consider only entries that s has shown it has since its last restart, because a restart may have lost its log.
-	if own := s.log.lastPromised(); c.hasLog && k.before(s.log.changedAt, c.deliveredAt) &&
-		c.logPosition().olderThan(own) && !s.proven.olderThan(own) {
+	own := s.log.lastPromised()
+	hadOwn := k.before(s.log.changedAt, c.deliveredAt) && !s.proven.olderThan(own)
+	if hadOwn && c.hasLog && c.logPosition().olderThan(own) {
 		k.forStaleLogs[voteRequest{c.term, c.from}] = true
 		k.violation(StaleLogVote, assumeAll, s.id, "voted in term %d for server %d, which reported an older log; "+
 			"the request had %s, but the voter had acknowledged or reported index %d of term %d",
@@ -164,9 +166,10 @@ func (k *voteChecker) checkVoteSaved(c *call, s *server) {
 // checkRefusal finds votes that were refused for no reason.
 func (k *voteChecker) checkRefusal(c *call, s *server) {
 	s.timer.refusedVotes, s.timer.ignoredAt = s.timer.refusedVotes+1, k.now
+	isLogUnknown := k.refuted&assumeIndexes != 0 || !c.hasLog && !c.bare
 	switch {
 	case s.hasVoted(c.term) || c.term < s.term || c.reply.term > c.term:
-	case k.refuted&assumeIndexes != 0 || !c.hasLog && !c.bare || c.logPosition().olderThan(s.possible.newest):
+	case isLogUnknown || c.logPosition().olderThan(s.possible.newest):
 	case !k.before(k.lastStartAt, c.deliveredAt-time.Millisecond) || !k.before(s.lastContact, c.deliveredAt-stickiness):
 	case c.reply.term > 0 && c.reply.term < c.term:
 		s.refusedTerm = c.term

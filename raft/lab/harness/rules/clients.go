@@ -97,15 +97,17 @@ type mergedEvent struct {
 func clientEvents(ops []linearizability.Op, verdict linearizability.Verdict, start float64) (events []mergedEvent) {
 	evidence := slices.Clone(verdict.Ops)
 	for i, op := range ops { // add any duplicated append, because the counterexample has only the read
-		if last := ops[verdict.Last]; len(verdict.Ops) > 0 && op.Kind == linearizability.Append && op.Key == last.Key &&
-			op.Value != "" && strings.Count(last.Got, op.Value) > 1 {
+		last := ops[verdict.Last]
+		appendsToKey := op.Kind == linearizability.Append && op.Key == last.Key && op.Value != ""
+		if len(verdict.Ops) > 0 && appendsToKey && strings.Count(last.Got, op.Value) > 1 {
 			evidence = append(evidence, i)
 		}
 	}
 	for i, op := range ops {
 		isEvidence := slices.Contains(evidence, i)
 		unrelated := len(verdict.Ops) > 0 && (op.Key != ops[verdict.Last].Key || op.Call > ops[verdict.Last].Return)
-		if !isEvidence && (unrelated || op.Return > 0 && milliseconds(op.Return) < start) {
+		endedEarlier := op.Return > 0 && milliseconds(op.Return) < start
+		if !isEvidence && (unrelated || endedEarlier) {
 			continue
 		}
 		events = append(events, mergedEvent{TimelineEvent{"kind": "asked", "operation": i, "text": op.String(),

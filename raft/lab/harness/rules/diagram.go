@@ -177,7 +177,8 @@ func diagramRows(events []event, servers, width int) (rows []string, commands ma
 }
 
 func sameBroadcast(a, b *event) bool {
-	return b.kind == sent && b.server == a.server && b.at == a.at && !b.isHeartbeat() && b.text() == a.text()
+	sentTogether := b.kind == sent && b.server == a.server && b.at == a.at
+	return sentTogether && !b.isHeartbeat() && b.text() == a.text()
 }
 
 func shorten(s string, width int) string {

@@ -187,8 +187,8 @@ func flatten(v reflect.Value) reflect.Value {
 func flatTypeOf(t reflect.Type) (f flatType) {
 	var fields []reflect.StructField
 	for _, field := range reflect.VisibleFields(t) {
-		embeds := field.Anonymous && (field.Type.Kind() == reflect.Struct ||
-			field.Type.Kind() == reflect.Pointer && field.Type.Elem().Kind() == reflect.Struct)
+		pointsToStruct := field.Type.Kind() == reflect.Pointer && field.Type.Elem().Kind() == reflect.Struct
+		embeds := field.Anonymous && (field.Type.Kind() == reflect.Struct || pointsToStruct)
 		if field.IsExported() && !embeds {
 			fields = append(fields, reflect.StructField{Name: field.Name, Type: field.Type})
 			f.paths = append(f.paths, field.Index)
@@ -225,5 +225,6 @@ func hasBytes(v reflect.Value) bool {
 }
 
 func isEmpty(v reflect.Value) bool {
-	return v.IsZero() || (v.Kind() == reflect.Slice || v.Kind() == reflect.Map) && v.Len() == 0
+	hasLength := v.Kind() == reflect.Slice || v.Kind() == reflect.Map
+	return v.IsZero() || hasLength && v.Len() == 0
 }

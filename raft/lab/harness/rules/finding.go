@@ -171,8 +171,9 @@ func (r *reporter) add(findings ...Finding) {
 		all := r.occurred[f.Rule]
 		r.occurred[f.Rule] = occurrences{max(all.last, f.At), all.servers | 1<<f.Server}
 		i := slices.IndexFunc(r.findings, func(old Finding) bool {
-			return old.Rule == f.Rule &&
-				(old.Certain || old.provable == f.provable && old.assumes&^f.assumes == 0 || old.provable && !f.provable)
+			assumesNoMore := old.provable == f.provable && old.assumes&^f.assumes == 0
+			isStronger := old.Certain || old.provable && !f.provable
+			return old.Rule == f.Rule && (assumesNoMore || isStronger)
 		})
 		if i < 0 {
 			r.findEvidence(&f)

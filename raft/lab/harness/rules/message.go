@@ -66,11 +66,15 @@ func (r request) logFields() string {
 func readRequest(method string, args any) request {
 	v, l := structOf(args)
 	name := normalize(method[strings.LastIndexByte(method, '.')+1:])
-	if l == nil || l.term < 0 || l.namedSuccess || carriesReply(name) {
+	if l == nil || l.term < 0 {
+		return request{}
+	}
+	if l.namedSuccess || carriesReply(name) { // some Rafts send their replies as requests
 		return request{}
 	}
 	r := request{term: intField(v, l.term), bare: v.NumField() <= 2 && len(l.containers) == 0 && l.slice < 0}
-	hasLast := l.slice < 0 && l.prevIndex < 0 && l.lastIndex >= 0 && l.lastTerm >= 0
+	mayAppend := l.slice >= 0 || l.prevIndex >= 0
+	hasLast := !mayAppend && l.lastIndex >= 0 && l.lastTerm >= 0
 	switch {
 	case strings.Contains(name, "prevote") || l.preVote >= 0 && v.Field(l.preVote).Bool():
 		r.kind = preVote
@@ -91,7 +95,9 @@ func readRequest(method string, args any) request {
 	case l.prevIndex >= 0 || strings.Contains(name, "append") || strings.Contains(name, "heart"):
 		r.kind, r.index, r.logTerm = appendEntries, intField(v, l.prevIndex), intField(v, l.prevTerm)
 		r.hasLog = l.prevIndex >= 0 && l.prevTerm >= 0
-		r.opaque = l.slice >= 0 && (l.entries < 0 || !r.hasLog) || l.entries < 0 && len(l.containers) > 0
+		hasUnreadableSlice := l.slice >= 0 && (l.entries < 0 || !r.hasLog)
+		hidesEntries := l.entries < 0 && len(l.containers) > 0
+		r.opaque = hasUnreadableSlice || hidesEntries
 		r.commit, r.hasCommit = intField(v, l.commit), l.commit >= 0
 		switch {
 		case l.entries >= 0 && slices.ContainsFunc(l.containers, func(i int) bool { return hasBytes(v.Field(i)) }):

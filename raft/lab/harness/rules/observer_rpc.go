@@ -5,12 +5,14 @@ import "tabraft/raft/lab/labrpc"
 // RPC observes one step of an RPC. It ignores RPCs that are not between two servers of its group.
 func (o *Observer) RPC(e labrpc.Event) {
 	link, ok := e.End.(labrpc.Link)
-	if !ok || link.Group != o.cfg.Group || min(link.From, link.To) < 0 || max(link.From, link.To) >= o.cfg.Servers {
+	isBetweenServers := ok && min(link.From, link.To) >= 0 && max(link.From, link.To) < o.cfg.Servers
+	if !isBetweenServers || link.Group != o.cfg.Group {
 		return
 	}
 	o.observe(func() {
 		from, to, c := o.servers[link.From], o.servers[link.To], o.inFlight[e.Call]
-		if c == nil && e.Step == labrpc.Delivered && !from.isRunning(link.Life) && to.up {
+		isFromCrashed := c == nil && !from.isRunning(link.Life)
+		if isFromCrashed && e.Step == labrpc.Delivered && to.up {
 			c = o.onSentAfterCrash(e, link.Life, from, to)
 		}
 		switch {

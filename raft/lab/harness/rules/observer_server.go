@@ -195,7 +195,8 @@ func (o *Observer) SnapshotTaken(id, index int) {
 		o.hasSnapshots = true
 		o.record(id, -1, event{kind: snapshotTaken, index: index})
 		s := o.servers[id]
-		s.storage.snapshotIndex, s.possible.compacted = max(s.storage.snapshotIndex, index), max(s.possible.compacted, index)
+		s.storage.snapshotIndex = max(s.storage.snapshotIndex, index)
+		s.possible.compacted = max(s.possible.compacted, index)
 		s.log.compact(index, o.now)
 	})
 }

@@ -50,7 +50,8 @@ func (p *progress) lastProposal(kind Kind) *event {
 			return e.kind == started
 		}
 		endsWithOwnEntry := entryID{p.lastIndexIn(e), p.modelTerm(e.args.term)} == p.servers[e.server].lastAppended
-		return endsWithOwnEntry || e.args.count > 0 && (kind == Stalled || p.isFlooded())
+		mayHaveMissedStart := kind == Stalled || p.isFlooded()
+		return endsWithOwnEntry || e.args.count > 0 && mayHaveMissedStart
 	}
 	enough := min(reactionTime, (p.now-p.since)/2)
 	return p.last(func(e *event) bool { return proposes(e) && p.endOfTerm(e.leaderTerm())-e.at > enough })

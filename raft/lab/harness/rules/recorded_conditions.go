@@ -78,7 +78,8 @@ func blocker(ran []*record.Execution, target siteFilter) (best *record.Execution
 		}
 		// A loop's condition ends the loop after the conditions in its body have run, but those came closer.
 		isFurtherUp := best != nil && e.Func == best.Func && e.Position < best.Position
-		if best == nil || distances[s] < bestDistance || distances[s] == bestDistance && !isFurtherUp {
+		isCloser := distances[s] < bestDistance || distances[s] == bestDistance && !isFurtherUp
+		if best == nil || isCloser {
 			best, bestDistance = e, distances[s]
 		}
 	}

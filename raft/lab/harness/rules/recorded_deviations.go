@@ -131,8 +131,8 @@ func (q *chainBuilder) firstUnmet(r role, w *record.Write) (first *event) {
 			wasRight[element] = r != logVar // damage to a log lasts, even if later entries are appended correctly
 			continue
 		}
-		isBeforeVote := r == voteVar && first != nil && first.reply.yes && e.args.term != first.args.term
-		if !isBeforeVote { // a vote that was granted does not depend on an earlier term
+		foundGrantedVote := r == voteVar && first != nil && first.reply.yes
+		if !foundGrantedVote || e.args.term == first.args.term { // such a vote does not depend on an earlier term
 			first = e
 		}
 	}

@@ -127,7 +127,8 @@ func (b *recordingBuilder) expectedLog(s situation) expectation {
 // expectedNextIndex follows Leaders: "If successful: update nextIndex and matchIndex for follower". Many Rafts ignore
 // the reply to a heartbeat. After a rejection, each Raft has its own way to back up.
 func (b *recordingBuilder) expectedNextIndex(s situation) expectation {
-	if !s.isAnswerToLeader() || !s.reply.yes || s.args.count == 0 || elementsOf(s.old) == nil {
+	acknowledgesEntries := s.isAnswerToLeader() && s.reply.yes && s.args.count > 0
+	if !acknowledgesEntries || elementsOf(s.old) == nil {
 		return nil
 	}
 	return b.reaches(nextVar, s, s.args.lastIndex()+1)

@@ -53,7 +53,8 @@ type RecordedValue struct {
 
 // isShown reports whether a value is worth showing. An operator's result is not, because it follows from its operands.
 func isShown(v *record.Value, text string) bool {
-	return text != "" && text != "…" && v.Name != "" && v.Name != "append" && v.Name != "make"
+	isOperator := v.Name == "" || v.Name == "append" || v.Name == "make"
+	return text != "" && text != "…" && !isOperator
 }
 
 // A lineExporter chooses the executions for Recording.Lines.
@@ -189,11 +190,13 @@ func (x *lineExporter) export(e *record.Execution) RecordedLine {
 	for _, v := range e.Values() {
 		text, isOutcome := x.recorded.TextOf(v), e.IsDecision() && v == e.Result(0)
 		_, isFlag := v.Data.(bool)
-		if !isShown(v, text) && !isOutcome && !(isFlag && v.Parent == nil) {
+		isWholeFlag := isFlag && v.Parent == nil
+		if !isShown(v, text) && !isOutcome && !isWholeFlag {
 			continue
 		}
 		value, origin := RecordedValue{Operand: x.operandIndex(v.Operand), Text: text}, v.Origin()
-		if origin.Execution() == nil && v.Variable != nil && v.Kind != record.Set && len(v.Children) == 0 {
+		readsWholeVariable := v.Variable != nil && v.Kind != record.Set && len(v.Children) == 0
+		if origin.Execution() == nil && readsWholeVariable {
 			if w := v.Variable.Before(e.Seq); w != nil {
 				origin = record.Ref{ID: w.ID}
 				x.addStub(w.Line)
@@ -225,8 +228,8 @@ func (x *lineExporter) operandIndex(o *record.Operand) int {
 
 // skipped returns the conditions that skipped an assignment of a variable between its last write and a read.
 func (x *lineExporter) skipped(read *record.Value, write record.Ref) (all []record.ID) {
-	if read.IsWrite() || read.Kind == record.Call || read.Name == "" ||
-		read.Variable == nil && write.Execution() == nil {
+	readsVariable := !read.IsWrite() && read.Kind != record.Call && read.Name != ""
+	if !readsVariable || read.Variable == nil && write.Execution() == nil {
 		return nil
 	}
 	server, end := serverOf(read.Ref), read.Ref.ID
@@ -236,8 +239,8 @@ func (x *lineExporter) skipped(read *record.Value, write record.Ref) (all []reco
 	for _, d := range x.decisionsSkipping(read) {
 		ids := x.decisions[server][d]
 		i, _ := slices.BinarySearchFunc(ids, end-1, func(a, b record.ID) int { return cmp.Compare(b, a) })
-		if i < len(ids) && ids[i] > write.ID &&
-			(read.Variable != nil || ids[i].Execution().Step == write.Execution().Step) {
+		ranSinceWrite := i < len(ids) && ids[i] > write.ID
+		if ranSinceWrite && (read.Variable != nil || ids[i].Execution().Step == write.Execution().Step) {
 			all = append(all, ids[i])
 		}
 	}
@@ -255,8 +258,9 @@ func (x *lineExporter) decisionsSkipping(read *record.Value) []record.Decision {
 	if !ok {
 		distances := leadingTo(assignsLike(read.Operand))
 		for d := range x.outcomes {
-			if s := skippedBy(d, distances); s != nil &&
-				(distances[s] == 0 || distances[s] == 1 && read.Variable != nil) {
+			s := skippedBy(d, distances)
+			skipsSetter := distances[s] == 1 && read.Variable != nil // only a server's variable can have a setter
+			if s != nil && (distances[s] == 0 || skipsSetter) {
 				found = append(found, d)
 			}
 		}

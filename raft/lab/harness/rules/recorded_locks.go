@@ -3,6 +3,7 @@ package rules
 import (
 	"fmt"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -32,12 +33,14 @@ func (b *recordingBuilder) addLocks(blocked []record.Blockage) {
 	}
 }
 
+// lockWrapper matches the name of a student's function around Lock.
+var lockWrapper = regexp.MustCompile(`(?i)^(r?lock|acquire)`)
+
 // holderOf says where a lock was taken, and what its holder has done since. The second remark has the line that the
 // student should look at first.
 func (b *recordingBuilder) holderOf(lock record.Blockage) []Remark {
 	taken, now := lock.Taken, lock.Holder
-	if name := strings.ToLower(taken.Name()); taken.Caller != nil && (strings.HasPrefix(name, "lock") ||
-		strings.HasPrefix(name, "rlock") || strings.HasPrefix(name, "acquire")) { // the student's wrapper around Lock
+	if taken.Caller != nil && lockWrapper.MatchString(taken.Name()) {
 		taken = callerOf(taken)
 	}
 	took := b.remark(taken, lock.Since, "took the lock")

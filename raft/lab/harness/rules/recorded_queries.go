@@ -212,7 +212,8 @@ func (q *chainBuilder) whyIdle(ran []*record.Execution, target siteFilter, due *
 	}
 	last := q.lastRan(func(e *record.Execution) bool { return loops[e.Func] })
 	// If the loop has been waiting since before the write, then the write's function lacks the signal.
-	wasNotWoken := last != nil && due != nil && waits(last.Site) && last.ID <= due.ID
+	isWaiting := last != nil && waits(last.Site)
+	wasNotWoken := isWaiting && due != nil && last.ID <= due.ID
 	if last != nil && !wasNotWoken {
 		q.addBlocker(last.Step.Executions(), target)
 		q.add(last.Line, "reached this line").isPlace = true

@@ -88,7 +88,8 @@ func timedOut(election *event) query {
 
 // resetsTimer selects the writes of the election timer. A Raft without such a variable uses a time.Timer or a channel.
 func (b *recordingBuilder) resetsTimer(s *record.Site) bool {
-	return assigns(b.roles[timerVar])(s) || calls("Reset")(s) || b.roles[timerVar] == "" && s.Sends
+	signalsTicker := b.roles[timerVar] == "" && s.Sends
+	return assigns(b.roles[timerVar])(s) || calls("Reset")(s) || signalsTicker
 }
 
 func notCampaigning(q *chainBuilder) {

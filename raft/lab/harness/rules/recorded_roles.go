@@ -335,8 +335,8 @@ func applyMessage(e *record.Execution) *record.Value {
 		return nil
 	}
 	for _, v := range e.Values() {
-		if v.Parent != nil && v.Parent.Kind == record.Send && v.Data != nil &&
-			reflect.TypeOf(v.Data).Name() == "ApplyMsg" {
+		isSent := v.Parent != nil && v.Parent.Kind == record.Send
+		if isSent && v.Data != nil && reflect.TypeOf(v.Data).Name() == "ApplyMsg" {
 			return v
 		}
 	}

@@ -19,8 +19,8 @@ func (r *Recording) explainService(events []TimelineEvent, cause *Finding) {
 		if len(q.chain) == 0 {
 			q.addLastStep(func(s *record.Step) bool {
 				lane := q.laneOf(s.Server)
-				return (lane == cause.Server || cause.Server < 0 && lane >= firstClientLane) &&
-					(cause.At-s.At).Abs() < sameMoment
+				isOffender := lane == cause.Server || cause.Server < 0 && lane >= firstClientLane
+				return isOffender && (cause.At-s.At).Abs() < sameMoment
 			})
 		}
 		q.addRequest(cause.Written)
@@ -77,8 +77,8 @@ func (q *chainBuilder) addLastStep(matches func(*record.Step) bool) {
 func (q *chainBuilder) addHandling(server *record.Server, written string) {
 	stores := func(s *record.Site) bool {
 		return slices.ContainsFunc(server.Variables, func(v *record.Variable) bool {
-			return !v.OfRaft && v.GoType != nil && v.GoType.Kind() == reflect.Map &&
-				v.GoType.Key().Kind() == reflect.String && assigns(v.Name)(s)
+			isServicesMap := !v.OfRaft && v.GoType != nil && v.GoType.Kind() == reflect.Map
+			return isServicesMap && v.GoType.Key().Kind() == reflect.String && assigns(v.Name)(s)
 		})
 	}
 	for _, s := range slices.Backward(server.Steps) {
@@ -108,8 +108,8 @@ func linesOfRequest(ran []*record.Execution, written string) []*record.Execution
 func (q *chainBuilder) addRequest(written string) {
 	isLiteral := func(o *record.Operand) bool { return o.Kind == record.Literal }
 	for e := range record.Executions(q.until) {
-		if s := e.Step; s.OfService && e.Has(isLiteral) && hasRequest(e, written) &&
-			q.laneOf(s.Server) >= firstClientLane {
+		buildsRequest := e.Step.OfService && e.Has(isLiteral) && hasRequest(e, written)
+		if buildsRequest && q.laneOf(e.Step.Server) >= firstClientLane {
 			q.add(e.Line, "built the request")
 			return
 		}

@@ -37,7 +37,8 @@ func (b *recordingBuilder) explainSubmit() bool {
 func (b *recordingBuilder) endOfWaiting(id int, call record.Submit) (*event, string) {
 	// Below a service, the lab sees neither Start nor applyCh, so only the messages show a commit.
 	lastSent := lastEvent(b.history, func(e *event) bool {
-		return int(e.server) == id && e.at >= call.Since-sameMoment && e.is(sent, appendEntries) && e.args.count > 0
+		sendsEntries := e.is(sent, appendEntries) && e.args.count > 0
+		return sendsEntries && int(e.server) == id && e.at >= call.Since-sameMoment
 	})
 	term := 0 // the term in which the server acted as leader after the call
 	for i := range b.history {
@@ -51,7 +52,7 @@ func (b *recordingBuilder) endOfWaiting(id int, call record.Submit) (*event, str
 			return e, "the test killed that server"
 		case term > 0 && e.receivesTermAbove(term):
 			return e, fmt.Sprintf("it acted as leader of term %d, and received term %d", term, e.receivedTerm())
-		case lastSent != nil && e.is(sent, appendEntries) && e.args.commit >= lastSent.args.index+lastSent.args.count:
+		case lastSent != nil && e.is(sent, appendEntries) && e.args.commit >= lastSent.args.lastIndex():
 			return e, "it announced the commit of every entry that it had sent"
 		}
 	}

@@ -46,8 +46,8 @@ func (q *chainBuilder) statementText(e *record.Execution) string {
 	}
 	text := "reached `" + e.Text + "`"
 	for _, v := range e.Values() {
-		if value := q.recorded.TextOf(v); v.IsWrite() && v.Kind != record.Param && isShown(v, value) &&
-			!calls("copy")(e.Site) {
+		isAssigned := v.IsWrite() && v.Kind != record.Param && !calls("copy")(e.Site)
+		if value := q.recorded.TextOf(v); isAssigned && isShown(v, value) {
 			text = fmt.Sprintf("set `%s` to %s", v.Text, shorten(value, maxValue))
 		}
 	}

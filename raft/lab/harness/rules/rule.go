@@ -116,14 +116,16 @@ func gotAppendReply(trigger, e *event) bool {
 
 // votedBefore matches the server's vote for another candidate, or for itself, in the same term.
 func votedBefore(trigger, e *event) bool {
-	forOther := e.is(handled, requestVote) && e.reply.yes && e.peer != trigger.peer
-	return e.server == trigger.server && e.args.term == trigger.args.term &&
-		(forOther || trigger.kind == handled && e.is(sent, requestVote))
+	forOther := e.accepts(requestVote) && e.peer != trigger.peer
+	forItself := trigger.kind == handled && e.is(sent, requestVote)
+	isInSameTerm := e.server == trigger.server && e.args.term == trigger.args.term
+	return isInSameTerm && (forOther || forItself)
 }
 
 // knewHigherTerm matches an event that shows that the server already knew a higher term.
 func knewHigherTerm(trigger, e *event) bool {
-	return e.server == trigger.server && e.kind != lost && e.kind != replied && e.highestTerm() > trigger.args.term
+	showsOwnTerm := e.kind != lost && e.kind != replied
+	return e.server == trigger.server && showsOwnTerm && e.highestTerm() > trigger.args.term
 }
 
 func gotVote(trigger, e *event) bool {
@@ -132,8 +134,8 @@ func gotVote(trigger, e *event) bool {
 
 // learnedCommit matches an acknowledgment that reaches a leader, or a commit index that reaches a follower.
 func learnedCommit(trigger, e *event) bool {
-	return e.server == trigger.server &&
-		(e.is(replied, appendEntries) && e.reply.yes || e.is(handled, appendEntries) && e.args.commit >= trigger.index)
+	bringsCommit := e.is(handled, appendEntries) && e.args.commit >= trigger.index
+	return e.server == trigger.server && (e.isAccepted(appendEntries) || bringsCommit)
 }
 
 // acknowledgedMore matches an event in which the server appended entries that it no longer has.
@@ -145,8 +147,7 @@ func acknowledgedMore(trigger, e *event) bool {
 // acceptedShorter matches an accepted AppendEntries whose entries end at or before the end of the follower's log. Some
 // Rafts wrongly truncate their log after such a request.
 func acceptedShorter(trigger, e *event) bool {
-	return e.server == trigger.server && e.is(handled, appendEntries) && e.reply.yes &&
-		e.args.index+e.args.count <= trigger.maxLastIndex()
+	return e.server == trigger.server && e.accepts(appendEntries) && e.args.lastIndex() <= trigger.maxLastIndex()
 }
 
 func appliedElsewhere(trigger, e *event) bool {

@@ -197,7 +197,8 @@ func (s *server) mayHave(id entryID) bool {
 	}
 	for c := range s.handling { // the request may have taken effect before the reply
 		i := id.index - c.index - 1
-		if i >= 0 && i < len(c.entries) && c.entries[i] == id.term || c.kind == installSnapshot && c.lastEntry() == id {
+		hasEntry := i >= 0 && i < len(c.entries) && c.entries[i] == id.term
+		if hasEntry || c.kind == installSnapshot && c.lastEntry() == id {
 			return true
 		}
 	}
@@ -253,9 +254,10 @@ func (s *server) majorityIndex(term int, withOwn bool) int {
 	has := make([]int, len(s.knows.newest))
 	for id, entry := range s.knows.newest {
 		switch {
-		case id == s.id && withOwn || id != s.id && entry.term > term:
+		case id == s.id && !withOwn:
+		case id == s.id || entry.term > term:
 			has[id] = math.MaxInt
-		case id != s.id && entry.term == term:
+		case entry.term == term:
 			has[id] = entry.index
 		}
 	}

@@ -255,7 +255,9 @@ func (b *timelineBuilder) visibleEvent(from int, e *event) int {
 func (b *timelineBuilder) update(at time.Duration, id int, values TimelineEvent) {
 	state, changed := b.states[id], TimelineEvent{}
 	_, setsVote := values["votedFor"]
-	if term, ok := values["term"]; ok && term != state["term"] && !setsVote && state["votedFor"] != nil {
+	term, setsTerm := values["term"]
+	changesTerm := setsTerm && term != state["term"]
+	if changesTerm && !setsVote && state["votedFor"] != nil {
 		values["votedFor"] = nil // a vote is valid for one term
 	}
 	for key, v := range values {
@@ -276,8 +278,11 @@ func (b *timelineBuilder) setEntries(at time.Duration, id, index int, terms ...i
 	for i, term := range terms {
 		entries = append(entries, TimelineEntry{term, b.commands[entryID{index + i, term}]})
 	}
-	if index < 1 || index > len(log)+1 || end <= len(log) && slices.Equal(log[index-1:end], entries) {
-		return // the preceding entries are unknown, or the server already has these
+	if index < 1 || index > len(log)+1 { // the preceding entries are unknown
+		return
+	}
+	if end <= len(log) && slices.Equal(log[index-1:end], entries) {
+		return
 	}
 	b.logs[id] = append(slices.Clone(log[:index-1]), entries...)
 	b.add(at, "log", TimelineEvent{"server": id, "from": index, "entries": entries})
@@ -325,7 +330,8 @@ const staleSends = 50 * time.Millisecond
 func stepsDown(reply *event, later []event) bool {
 	for i := range later {
 		e := &later[i]
-		if e.server != reply.server || e.kind == sent && e.args.term < reply.reply.term && e.at < reply.at+staleSends {
+		wasPreparedEarlier := e.kind == sent && e.args.term < reply.reply.term && e.at < reply.at+staleSends
+		if e.server != reply.server || wasPreparedEarlier {
 			continue
 		}
 		switch e.kind {
