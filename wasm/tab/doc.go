@@ -27,7 +27,8 @@
 //	quorum.go                                  a dynamic quorum: devices, the host, and graceful departure
 //	quiet.go                                   fewer messages in a room that nobody sees or uses
 //	state.go, telemetry.go, hubs.go,
-//	diagnostics.go, elections.go               state for display
+//	diagnostics.go, elections.go,
+//	election_record.go                         state for display
 //	teaching.go, lesson.go, slowmotion.go      lessons
 //
 // # Identity

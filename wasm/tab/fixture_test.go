@@ -54,6 +54,8 @@ type world struct {
 	settings view.Settings
 	// extras is Config.Extras of the servers that are started next.
 	extras *Extras
+	// recordsElections is Config.RecordsElections of the servers that are started next.
+	recordsElections bool
 	// browser connects the tabs of one browser. It is nil if each tab has its own browser.
 	browser *meshtest.Browser
 	// startFrozen makes the tabs that are started next receive nothing until Tab.Thaw is called.
@@ -182,7 +184,8 @@ func (w *world) start(kind signaling.Kind, home Store) *testServer {
 		Kind: kind, Store: home, Clock: w.clock, Logger: slog.New(slog.DiscardHandler), Observer: s.observe, Loopback: true,
 		WantsMessages: func() bool { return true }, Seed: w.nextRandom(),
 		Settings: w.settings, Extras: w.extras, Ended: s.ended, isOld: w.isOld, smallRoom: w.smallRoom,
-		version: w.version, network: network, Ephemeral: w.ephemeral,
+		RecordsElections: w.recordsElections,
+		version:          w.version, network: network, Ephemeral: w.ephemeral,
 	})
 	s.Server = server
 	w.mu.Lock()

@@ -73,6 +73,9 @@ func (s *Server) newIncarnation(number int) (*incarnation, error) {
 	})
 	inc.machine.OnWrite(func(key string) { inc.written = append(inc.written, key) })
 	inc.search.inc = inc
+	if s.cfg.RecordsElections {
+		inc.elections.trace = &electionTrace{}
+	}
 	inc.reads.parts = make(chan receivedPart, 1)
 	inc.queue.inc, inc.queue.inFlight = inc, map[string]keyUse{}
 	inc.ephemeral.init(inc)
@@ -158,7 +161,11 @@ func (inc *incarnation) observe(e node.Event) {
 		inc.telemetry.changed()
 	}
 	if e.Message != nil {
-		inc.elections.observeMessage(e.Message, e.Kind == node.EventReceived, inc.s.cfg.Clock.Now)
+		received := e.Kind == node.EventReceived
+		if inc.s.cfg.RecordsElections {
+			inc.elections.traceMessage(e.Message, received, !received && inc.isCutFrom(e.Peer), inc.s.cfg.Clock.Now)
+		}
+		inc.elections.observeMessage(e.Message, received, inc.s.cfg.Clock.Now)
 	}
 	switch e.Kind {
 	case node.EventRole:

@@ -38,6 +38,8 @@ type Config struct {
 	// WantsMessages, if set, reports whether the Observer wants "message" events, of which there can be thousands per
 	// second. It must not block.
 	WantsMessages func() bool
+	// RecordsElections makes the server keep the messages of the last election: see Server.ElectionRecord.
+	RecordsElections bool
 	// Broadcaster, NoWebRTC and Loopback: see mesh.Config.
 	Broadcaster mesh.Broadcaster
 	NoWebRTC    bool

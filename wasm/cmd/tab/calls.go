@@ -115,6 +115,10 @@ var queries = map[string]call{
 	"first": {do: func(s *tab.Server, _ arguments) (any, error) {
 		return firstEntries(s), nil
 	}},
+	// election returns the messages of the last election, for the page's replay, or null.
+	"election": {do: func(s *tab.Server, _ arguments) (any, error) {
+		return s.ElectionRecord(), nil
+	}},
 }
 
 // commands are the calls that the key-value store executes. Their arguments are a key, a value, and the value that

@@ -49,3 +49,30 @@ func (f *Facts) election(members []Member) *Election {
 	}
 	return &e
 }
+
+// ElectionRecord is one server's part in a change of leader, for a replay: see www/src/room/replay/record.ts.
+type ElectionRecord struct {
+	Term   uint64          `json:"term"` // the term that the new leader won
+	Events []ElectionEvent `json:"events"`
+	// Omitted is the number of events that were dropped from the start of a long election.
+	Omitted int `json:"omitted"`
+}
+
+// The values of ElectionEvent.Kind.
+const (
+	ElectionSent     = "sent"
+	ElectionReceived = "received"
+	ElectionClosed   = "closed" // the connection to the leader has closed
+)
+
+// ElectionEvent is a message between this server and a peer, or the end of their connection.
+type ElectionEvent struct {
+	AtMs     int64   `json:"atMs"` // real time, on this server's clock
+	Kind     string  `json:"kind"`
+	Type     string  `json:"type"` // as in MessageEvent
+	Peer     raft.ID `json:"peer"`
+	Term     uint64  `json:"term"`
+	Rejected bool    `json:"rejected"`
+	Entries  int     `json:"entries"`
+	Lost     bool    `json:"lost"` // the message was sent over a link that a user had cut
+}

@@ -658,6 +658,8 @@ export interface Page {
   settings: Partial<Settings>;
   /** Restricts extra servers to a freshly opened page that finds nobody. */
   extrasAtStart: boolean;
+  /** Makes the server keep the messages of the last election, for a replay. */
+  recordsElections?: boolean;
   /** For an extra server: its ID, and that of the page's own server. */
   extra?: string;
   host?: string;

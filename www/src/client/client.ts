@@ -214,6 +214,10 @@ export class Client implements Tabraft {
   first() {
     return this.#call("first") as Promise<Preview>;
   }
+  /** Resolves to the record of the last election: see room/replay/record.ts. */
+  electionRecord(): Promise<unknown> {
+    return this.#call("election");
+  }
 
   put(key: unknown, value: unknown) {
     return this.#write("put", key, value);
