@@ -191,16 +191,18 @@ func crashAndRestart[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 	sameLogs(t, tabs)
 }
 
-// A leader whose page is closing asks one server to take over, and the other pages describe that. No election timeout
-// interferes, because the room is in slow motion. The page's clock stands still, so its grace period is always enough.
+// With the setting handOver, a leader whose page is closing asks one server to take over, and the other pages describe
+// that. No election timeout interferes, because the room is in slow motion. The page's clock stands still, so its
+// grace period is always enough.
 func TestClosingLeaderHandsOver(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)
-	tabs[0].eval("tabraft.teach({slow: 30})", nil)
+	tabs[0].eval("tabraft.settings({handOver: true}).then(() => tabraft.teach({slow: 30}))", nil)
 	for _, tb := range tabs {
-		waitTrue(t, tb, "slow motion", gatherTimeout, "tabraft.state().teaching.slow === 30")
+		waitTrue(t, tb, "the settings", gatherTimeout,
+			"tabraft.state().teaching.slow === 30 && tabraft.state().settings.handOver")
 		tb.eval(`window.asked = 0, tabraft.on("message", (e) => {
 			if (e.type === "TimeoutNow" && e.dir === "received") asked++;
 		}), true`, nil)
@@ -215,7 +217,7 @@ func TestClosingLeaderHandsOver(t *testing.T) {
 	leader.close()
 	for _, tb := range left {
 		tb.front()
-		for _, text := range []string{gone + " handed over leadership and left. ",
+		for _, text := range []string{gone + ", handed over leadership and left. ",
 			fmt.Sprintf("was elected in term %d.", next.state().Term), "(2 of 3)", " took "} {
 			waitText(t, tb, "tabraft-election", text, spreadTimeout)
 		}

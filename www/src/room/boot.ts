@@ -59,6 +59,7 @@ export async function boot(report: BootReport): Promise<void> {
     fragment: location.hash,
     settings: storedSettings(),
     extrasAtStart: true,
+    recordsElections: true,
   };
   const program = loadProgram(address("wasm"), (arrived) => {
     if (arrived === size) report.progress("Compiling the server program", 1);
@@ -101,7 +102,8 @@ function storedSettings(): Partial<Settings> {
   const { removeAfterMs, handOver } = rememberedAs<Record<string, unknown>>(settingsKey, {});
   return {
     ...(Number.isSafeInteger(removeAfterMs) && { removeAfterMs: removeAfterMs as number }),
-    ...(typeof handOver === "boolean" && { handOver }),
+    // Unlike an application, this page exists to show an election, so by default a closing leader just stops.
+    handOver: handOver === true,
   };
 }
 
