@@ -45,8 +45,8 @@ const (
 	foxF12     = "\uE03C"
 )
 
-// press types keys while it holds a modifier, which may be "".
-func (tb *firefoxTab) press(modifier, keys string) {
+// pressWith types keys while it holds a modifier, which may be "".
+func (tb *firefoxTab) pressWith(modifier, keys string) {
 	tb.t.Helper()
 	var actions []object
 	act := func(kind, keys string) {
@@ -60,8 +60,7 @@ func (tb *firefoxTab) press(modifier, keys string) {
 		act("keyUp", string(key))
 	}
 	act("keyUp", modifier)
-	tb.browser.call("input.performActions",
-		object{"context": tb.id, "actions": []object{{"type": "key", "id": "keyboard", "actions": actions}}}, nil)
+	tb.perform("key", actions...)
 }
 
 // Firefox handles the selection in a shadow root differently, and has its own use for some of the editor's keys.
@@ -75,15 +74,15 @@ func TestFirefoxEditor(t *testing.T) {
 			fmt.Sprintf("%s.querySelector(%q)?.textContent.includes(%q)", editorRoot, selector, text))
 	}
 	waitTrue(t, tb, "the student's files", loadTimeout, "window.lab !== undefined")
-	tb.press(foxControl, foxEnd)
-	tb.press("", "func (rf *Raft) edited() {"+foxEnter+"_=rf.lastI")
-	tb.press(foxControl, " ")
+	tb.pressWith(foxControl, foxEnd)
+	tb.pressWith("", "func (rf *Raft) edited() {"+foxEnter+"_=rf.lastI")
+	tb.pressWith(foxControl, " ")
 	wait(completionList, "lastIndex")
 	tb.eval(`new Promise((resolve) => setTimeout(resolve, 100))`, nil) // see the comment on tab.accept
-	tb.press("", foxTabKey+foxLeft+foxLeft+foxLeft+foxF12)
+	tb.pressWith("", foxTabKey+foxLeft+foxLeft+foxLeft+foxF12)
 	wait(".cm-activeLine", "func (rf *Raft) lastIndex()")
-	tb.press(foxAlt, foxLeft)
-	tb.press(foxControl, "s")
+	tb.pressWith(foxAlt, foxLeft)
+	tb.pressWith(foxControl, "s")
 	wait(".cm-activeLine", "_ = rf.lastIndex()")
 	// The editor is updated while the description is pending, as happens when a compilation ends at that moment.
 	tb.eval(`(() => {
@@ -93,12 +92,12 @@ func TestFirefoxEditor(t *testing.T) {
 			post.call(this, message, ...rest);
 		};
 	})()`, nil)
-	tb.press(foxControl, "ki")
+	tb.pressWith(foxControl, "ki")
 	wait(".about", "lastIndex() int")
-	tb.press("", foxEnd+"+max(")
+	tb.pressWith("", foxEnd+"+max(")
 	wait(".about b", "x T")
-	tb.press("", "rf.votedfor)")
+	tb.pressWith("", "rf.votedfor)")
 	waitText(t, tb, ".problems", "Did you mean rf.votedFor?", labBuildTimeout)
-	tb.press(foxControl, ".")
+	tb.pressWith(foxControl, ".")
 	wait(".cm-activeLine", "_ = rf.lastIndex()+max(rf.votedFor)")
 }

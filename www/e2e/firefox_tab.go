@@ -255,3 +255,29 @@ func (f *firefox) saveArtifacts() {
 		}
 	}
 }
+
+// click clicks in the middle of the first element that matches a selector.
+func (tb *firefoxTab) click(selector string) {
+	tb.t.Helper()
+	at := middleOf(tb, selector)
+	tb.perform("pointer", object{"type": "pointerMove", "x": int(at.X), "y": int(at.Y)},
+		object{"type": "pointerDown", "button": 0}, object{"type": "pointerUp", "button": 0})
+}
+
+// press types keys. Enter and Escape are given as their control characters.
+func (tb *firefoxTab) press(keys string) {
+	tb.t.Helper()
+	var actions []object
+	for _, key := range strings.NewReplacer("\r", "\uE007", "\x1b", "\uE00C").Replace(keys) { // WebDriver's codes
+		actions = append(actions, object{"type": "keyDown", "value": string(key)},
+			object{"type": "keyUp", "value": string(key)})
+	}
+	tb.perform("key", actions...)
+}
+
+// perform sends the actions of one input device, "pointer" or "key".
+func (tb *firefoxTab) perform(device string, actions ...object) {
+	tb.t.Helper()
+	tb.browser.call("input.performActions",
+		object{"context": tb.id, "actions": []object{{"type": device, "id": device, "actions": actions}}}, nil)
+}

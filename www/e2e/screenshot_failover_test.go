@@ -44,10 +44,7 @@ func recordFailover(t *testing.T) {
 	rec.tabs = r.openTabs(3)
 	leader := r.waitCluster(3, rec.tabs...)
 	for _, tb := range rec.tabs {
-		tb.view(paneWidth, paneHeight, "light")
-		tb.eval(fmt.Sprintf("document.adoptedStyleSheets = [new CSSStyleSheet()], "+
-			"document.adoptedStyleSheets[0].replaceSync(%q)",
-			paneStyle), nil)
+		fitIntoPane(tb)
 	}
 	followers := except(rec.tabs, leader)
 
@@ -62,9 +59,15 @@ func recordFailover(t *testing.T) {
 	r.waitLeader(leadTimeout, 3, followers...)
 	term := followers[0].state().Term
 	rec.record("The other two have a new leader, in a new term.", 14, 160)
-	rec.typeInto(followers[1], "Read in another tab.", "get color")
-	waitText(t, followers[1], answers, "green", spreadTimeout)
-	rec.record("The write has survived.", 8, 220)
+	rec.typeInto(followers[1], "The write has survived. Write again.", "put shape circle")
+	waitText(t, followers[1], answers, `"circle"`, spreadTimeout)
+	rec.record("Two of three are a majority. The closed server lacks this write.", 8, 260)
+	followers[1].eval("document.activeElement.blur()", nil)
+	reopened := r.openTab()
+	fitIntoPane(reopened)
+	rec.tabs[slices.Index(rec.tabs, nil)] = reopened
+	r.waitCluster(3, rec.tabs...)
+	rec.record("Reopen the tab, and it catches up.", 10, 260)
 
 	if followers[0].state().Term != term {
 		t.Fatal("there was a second election; record again when the machine is less busy")
@@ -72,6 +75,13 @@ func recordFailover(t *testing.T) {
 	data, err := encodeGIF(rec.frames, rec.delays)
 	must.Succeed(t, err)
 	saveImage(t, "failover.gif", data, 1_500_000)
+}
+
+func fitIntoPane(tb *tab) {
+	tb.view(paneWidth, paneHeight, "light")
+	tb.eval(fmt.Sprintf("document.adoptedStyleSheets = [new CSSStyleSheet()], "+
+		"document.adoptedStyleSheets[0].replaceSync(%q)",
+		paneStyle), nil)
 }
 
 func (rec *recording) typeInto(tb *tab, caption, command string) {

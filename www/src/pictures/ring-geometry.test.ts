@@ -15,10 +15,13 @@ const boxes = [
   [1100, 800],
 ].flatMap(([width, height]) => [0, 8].map((name) => [width!, height!, name] as const));
 
+/** The usual number of label lines, and the number with commands. */
+const lineCounts = [2, 5];
+
 test("labels stay inside the panel, and touch no other label or disc", () => {
-  for (const [width, height, name] of boxes) {
+  for (const [width, height, name, lines] of boxes.flatMap((box) => lineCounts.map((n) => [...box, n] as const))) {
     for (let n = 1; n <= 40; n++) {
-      const { spots, radius } = layOut(n, width, height, 16, name);
+      const { spots, radius } = layOut(n, width, height, 16, name, lines);
       const labels = spots.map((spot) => labelBox(spot, spot.lines, radius, 16));
       labels.forEach((box, i) => {
         const where = `server ${i + 1} of ${n} in ${width} x ${height}`;
@@ -54,6 +57,11 @@ test("up to seven servers have room for their names and roles, even on a phone",
       }
     }
   }
+});
+
+test("three servers have lines for two commands on a phone, and five servers for three on a laptop", () => {
+  assert.ok(layOut(3, 350, 358, 16, 9.3, 5).spots.every(({ lines }) => lines >= 4));
+  assert.ok(layOut(5, 840, 420, 16, 9.3, 5).spots.every(({ lines }) => lines === 5));
 });
 
 test("long names get more room", () => {

@@ -26,9 +26,13 @@ export interface Geometry {
   spots: Spot[];
 }
 
-/** The maximum and the default number of label lines. */
-const maxLabelLines = 3;
+/** The default number of label lines, and the number that any label may have if there is space. */
 const usualLines = 2;
+const spareLines = 3;
+/** To make space for more than usualLines, the discs shrink to these shares of their size. */
+const discShares = [1, 0.85, 0.7];
+/** Discs with that many lines keep at least this many radii between their centers, so that messages can be seen. */
+const minDistance = 3.4;
 /** In units of the text size: the height of a line, the space between disc and label, and the largest
  * width of a label. */
 export const lineHeight = 1.25;
@@ -49,6 +53,34 @@ interface Box {
  * leave the box or overlap, so with many servers they get fewer lines, or none.
  */
 export function layOut(n: number, width: number, height: number, em: number, name = 0, wanted = usualLines): Geometry {
+  for (let lines = wanted; lines > usualLines; lines--) {
+    for (const share of discShares) {
+      const geometry = layOutWith(n, width, height, em, name, lines, share);
+      if (isSpacious(geometry, lines, em)) return geometry;
+    }
+  }
+  return layOutWith(n, width, height, em, name, Math.min(wanted, usualLines), 1);
+}
+
+/** Reports whether all labels have the given number of lines, without crowding the discs. */
+function isSpacious({ spots, radius }: Geometry, lines: number, em: number): boolean {
+  const distance = Math.max(minDistance * radius, 2 * radius + 2 * em);
+  return spots.every((spot, i) => {
+    const next = spots[(i + 1) % spots.length]!;
+    return spot.lines >= lines && (next === spot || Math.hypot(spot.x - next.x, spot.y - next.y) >= distance);
+  });
+}
+
+/** Lays out the ring with space for `wanted` lines above and below it. `share` scales the discs. */
+function layOutWith(
+  n: number,
+  width: number,
+  height: number,
+  em: number,
+  name: number,
+  wanted: number,
+  share: number,
+): Geometry {
   const beside = width >= narrowWidth * em;
   const spots = Array.from({ length: n }, (_, i) => {
     // An odd number of servers starts at the top. An even number is rotated by half a step, so that two servers are
@@ -58,15 +90,16 @@ export function layOut(n: number, width: number, height: number, em: number, nam
     return { ...spot, side: sideOf(spot.cos, spot.sin, beside) };
   });
   const radius = clamp(
-    Math.min(width, height * 1.15) * clamp((beside ? 0.47 : 0.54) / (n + 1.2), 0.025, 0.112),
+    share * Math.min(width, height * 1.15) * clamp((beside ? 0.47 : 0.54) / (n + 1.2), 0.025, 0.112),
     0.8 * em,
     5 * em,
   );
   const outer = radius + 0.95 * em; // including the timer's arc and a margin
-  const lines = n <= 7 ? wanted : 1;
+  const lines = n <= 7 || wanted > usualLines ? wanted : 1;
   const text = outer + (labelGap + lines * lineHeight) * em;
-  const top = Math.max(...spots.map((s) => (s.side === "above" ? text : outer)));
-  const bottom = Math.max(...spots.map((s) => (s.side === "below" ? text : outer)));
+  const half = Math.max(outer, (lines * lineHeight * em) / 2 + 1); // a label at the side can be taller than its disc
+  const top = Math.max(...spots.map((s) => (s.side === "above" ? text : half)));
+  const bottom = Math.max(...spots.map((s) => (s.side === "below" ? text : half)));
   const highest = Math.max(0.01, -Math.min(...spots.map((s) => s.sin)));
   const lowest = Math.max(0.01, Math.max(...spots.map((s) => s.sin)));
   const aside = outer + Math.min(widest * em, clamp((name + 0.2) * em, width * 0.185, width * 0.24));
@@ -91,7 +124,7 @@ export function layOut(n: number, width: number, height: number, em: number, nam
   const discs = spots.map((s) => ({ x: center.x + rx * s.cos, y: center.y + ry * s.sin, side: s.side }));
   const near = discs.map((disc, i) => Math.hypot(disc.x - discs[(i + 1) % n]!.x, disc.y - discs[(i + 1) % n]!.y));
   const size = n === 1 ? radius : Math.min(radius, 0.45 * Math.min(...near));
-  return { center, rx, ry, radius: size, spots: label(discs, size, width, height, em) };
+  return { center, rx, ry, radius: size, spots: label(discs, size, width, height, em, Math.max(wanted, spareLines)) };
 }
 
 function sideOf(cos: number, sin: number, beside: boolean): Side {
@@ -99,9 +132,16 @@ function sideOf(cos: number, sin: number, beside: boolean): Side {
   return sin < -0.01 ? "above" : "below";
 }
 
-/** Gives each label as many lines as possible. All labels have the same number of lines. If even
+/** Gives each label as many lines as possible, up to `most`. All labels have the same number of lines. If even
  * one line does not fit everywhere, only some labels have a line. */
-function label(discs: (Point & { side: Side })[], radius: number, width: number, height: number, em: number): Spot[] {
+function label(
+  discs: (Point & { side: Side })[],
+  radius: number,
+  width: number,
+  height: number,
+  em: number,
+  most: number,
+): Spot[] {
   const spots = discs.map((disc) => ({ ...disc, lines: 0, room: maxLabelWidth(disc, discs, radius, width, em) }));
   const free = (spot: Spot, lines: number, others: readonly Spot[]): boolean => {
     const box = labelBox(spot, lines, radius, em);
@@ -116,7 +156,7 @@ function label(discs: (Point & { side: Side })[], radius: number, width: number,
       )
     );
   };
-  for (let lines = maxLabelLines; lines > 0; lines--) {
+  for (let lines = most; lines > 0; lines--) {
     for (const spot of spots) spot.lines = lines;
     if (spots.every((spot) => free(spot, lines, spots))) return spots;
   }

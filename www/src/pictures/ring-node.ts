@@ -1,7 +1,8 @@
-// One server on the ring: its disc with the term, the arc of its election timeout, its name and its
-// role.
+// One server on the ring: its disc with the term, the arc of its election timeout, its name, its role and its
+// newest commands.
 
 import { onKey, say, set, svg } from "../ui/dom";
+import { RingCommands, type ShownCommand } from "./ring-commands";
 import { labelGap, lineHeight, type Spot } from "./ring-geometry";
 import type { ServerNow, TimelineServer } from "./timeline";
 import { fit, smallest } from "./text";
@@ -16,8 +17,8 @@ export interface RingServer extends TimelineServer {
   standing?: string[];
   /** A third line of the label, below the name and the role. */
   note?: string;
-  /** The newest entries of its log, oldest first. They are shown unless there is a note. */
-  entries?: readonly Square[];
+  /** Its newest commands, oldest first. They get the lines that the texts leave free. */
+  commands?: readonly ShownCommand[];
   /** True for an empty position on the ring. */
   vacant?: boolean;
   /** True if the note is a warning. */
@@ -26,15 +27,8 @@ export interface RingServer extends TimelineServer {
   description?: string;
 }
 
-/** A log entry on the ring, or null if the server lacks it. term is null if it is unknown. */
-export type Square = { term: number | null; state: "stored" | "committed" | "applied" } | null;
-
 /** The font size of the word "term", as a fraction of the radius. */
 const captionShare = 0.3;
-
-/** The side of a log entry's square, and the distance between two squares, in em. */
-const squareSide = 0.85,
-  squareStep = 1.1;
 
 export class RingNode {
   readonly element: SVGGElement;
@@ -49,7 +43,7 @@ export class RingNode {
   #caption = svg("text", { class: "caption", "aria-hidden": "true" }, "term");
   #term = svg("text", { class: "term" });
   #texts = [svg("text", { class: "name" }), svg("text", { class: "standing" }), svg("text", { class: "note" })];
-  #squares = svg("g", { class: "squares", "aria-hidden": "true" });
+  readonly commands = new RingCommands();
   #written = "";
 
   constructor(clicked: () => void) {
@@ -62,7 +56,7 @@ export class RingNode {
       this.#hatch,
       this.#arc,
       ...[this.#caption, this.#term, ...this.#texts].flatMap((text) => [text, " "]),
-      this.#squares,
+      this.commands.element,
     );
     this.element.addEventListener("click", clicked);
     onKey(this.element, (event) => {
@@ -79,6 +73,7 @@ export class RingNode {
     this.#radius = radius;
     this.#em = em;
     this.#written = "";
+    this.commands.resize(radius, em);
     const ring = 0.34 * em; // distance from the disc to the arc
     set(this.element, "transform", `translate(${spot.x.toFixed(1)} ${spot.y.toFixed(1)})`);
     for (const circle of [this.#disc, this.#hatch]) set(circle, "r", radius);
@@ -105,27 +100,28 @@ export class RingNode {
     say(this.#caption, now.term > 0 ? "term" : "");
     set(this.element, "aria-description", server.description ?? `${server.name}, ${does[0] ?? ""}, term ${now.term}`);
     const short = server.name.replace(/^.* (?=\D+$)/, ""); // "Swift Otter" becomes "Otter", but "Ann 2" stays whole
-    this.#drawLabel([[server.name, short], does, [server.note ?? ""]], server.note ? 0 : (server.entries?.length ?? 0));
+    this.#drawLabel([[server.name, short], does, [server.note ?? ""]], server.commands ?? []);
     // The accessible name contains the visible text, so that voice control can select the server by it.
-    const visible = [this.#caption, this.#term, ...this.#texts].map(({ textContent }) => textContent).filter(Boolean);
+    const visible = [...this.element.querySelectorAll("text")].map(({ textContent }) => textContent).filter(Boolean);
     set(this.element, "aria-label", [...visible, ...(this.#texts[0]!.textContent ? [] : [server.name])].join(" "));
-    this.#colorSquares(server.entries ?? []);
     this.wait(now, at);
   }
 
-  /** Writes as many label lines as fit, and reserves the last one for the squares, if there are any. */
-  #drawLabel(texts: string[][], squares: number): void {
-    const written = `${texts.join("\n")} ${squares}`;
+  /** Writes as many label lines as fit, first the texts and then the commands. */
+  #drawLabel(texts: string[][], commands: readonly ShownCommand[]): void {
+    const { lines, room } = this.#spot;
+    const textRows = Math.min(lines, texts.filter((text) => text[0]).length),
+      rows = Math.min(lines, textRows + commands.length),
+      { x, top, anchor } = this.#labelOrigin(rows);
+    const below = top + textRows * lineHeight * this.#em;
+    this.commands.draw(commands, { x, top: below, anchor, rows: rows - textRows, room });
+    const written = `${texts.join("\n")} ${rows}`;
     if (written === this.#written) return;
     this.#written = written;
-    const { lines, room } = this.#spot;
-    const shown = texts.filter((text) => text[0] !== "").length + (squares > 0 ? 1 : 0);
-    const rows = Math.min(lines, shown),
-      { x, top, anchor } = this.#labelOrigin(rows);
     let row = 0;
     this.#texts.forEach((element, i) => {
       const nameless = i > 0 && row === 0; // a role without a name would be confusing
-      const text = fit(row < rows && !nameless ? texts[i]! : [], room, element);
+      const text = fit(row < textRows && !nameless ? texts[i]! : [], room, element);
       say(element, text);
       if (text === "") return;
       set(element, "x", x);
@@ -133,8 +129,6 @@ export class RingNode {
       set(element, "text-anchor", anchor);
       row++;
     });
-    const most = row > 0 && row < rows ? Math.floor((room + 0.25 * this.#em) / (squareStep * this.#em)) : 0;
-    this.#addSquares(Math.min(squares, most), x, top + (row + 0.25) * lineHeight * this.#em, anchor);
   }
 
   /** Returns where a label with this number of lines begins, and how it is aligned. */
@@ -150,34 +144,6 @@ export class RingNode {
         return { x: -away, top: -tall / 2, anchor: "end" };
       case "right":
         return { x: away, top: -tall / 2, anchor: "start" };
-    }
-  }
-
-  /** Creates the squares for n log entries. */
-  #addSquares(n: number, x: number, y: number, anchor: "middle" | "end" | "start"): void {
-    const step = squareStep * this.#em,
-      side = squareSide * this.#em;
-    const from = x - { middle: n / 2, end: n, start: 0 }[anchor] * step;
-    this.#squares.replaceChildren(
-      ...Array.from({ length: n }, (_, i) =>
-        svg("rect", {
-          x: (from + i * step).toFixed(1),
-          y: y.toFixed(1),
-          width: side,
-          height: side,
-          rx: 0.15 * this.#em,
-        }),
-      ),
-    );
-  }
-
-  /** Colors each log entry's square by its term and state. */
-  #colorSquares(squares: readonly Square[]): void {
-    const rects = this.#squares.children;
-    for (let i = 0; i < rects.length; i++) {
-      const square = squares[squares.length - rects.length + i];
-      set(rects[i]!, "data-state", square?.state ?? "none");
-      set(rects[i]!, "data-tint", square?.term != null && square.term % 6);
     }
   }
 

@@ -5,7 +5,8 @@
 // to the candidate that it voted for. The arc around a disc is the time left until its election timeout. A click on a
 // server or a message dispatches a "pick" event.
 
-import { h, set, svg } from "../ui/dom";
+import { drawOnce, h, set, svg } from "../ui/dom";
+import { commandsKey, maxCommands } from "./ring-commands";
 import { RingFlights } from "./ring-flights";
 import { RingMessages } from "./ring-messages";
 import { RingNode, type RingServer } from "./ring-node";
@@ -21,6 +22,10 @@ export type Pick = { server: number } | { message: number };
 const letterWidth = 0.58;
 /** The minimum label width, in characters, for a server whose label also shows its role. */
 const minLabelWidth = 13;
+/** The same for a server whose label also shows commands. */
+const minCommandsWidth = 16;
+/** The height of the line that explains the commands' marks, in em. */
+const keyHeight = 1.6;
 
 declare global {
   interface HTMLElementTagNameMap {
@@ -37,6 +42,7 @@ export class ClusterRing extends HTMLElement {
   #list: { node: RingNode; line: SVGLineElement }[] = [];
   #messages = new RingMessages((message) => this.#pick({ message }));
   #flights = new RingFlights();
+  #key = h("p", { class: "key", translate: "yes" });
   #geometry: Geometry | undefined;
   #size = { width: 0, height: 0, em: 16 };
   #layoutKey = "";
@@ -63,7 +69,7 @@ export class ClusterRing extends HTMLElement {
       this.#nodes,
       this.#messages.layer,
     );
-    this.append(h("div", { class: "box" }, this.#picture, this.#flights.layer));
+    this.append(h("div", { class: "box" }, this.#picture, this.#flights.layer, this.#key));
     new ResizeObserver(() => {
       this.#size = {
         width: this.clientWidth,
@@ -78,13 +84,12 @@ export class ClusterRing extends HTMLElement {
    * halfway. */
   draw(servers: readonly RingServer[], moment: Moment, at: number | null, picked?: Pick): void {
     this.#redraw = () => this.draw(servers, moment, at, picked);
-    const lines = servers.some(({ entries }) => entries)
-      ? 3
-      : servers.some(({ standing }) => standing?.length !== 0)
-        ? 2
-        : 1;
+    const hasCommands = servers.some(({ commands }) => commands),
+      textLines = servers.some(({ standing }) => standing?.length !== 0) ? 2 : 1;
     const widths = servers.map(({ name, standing }) => Math.max(name.length, standing?.length ? minLabelWidth : 0));
-    const geometry = this.#layOut(servers.length, Math.max(...widths), lines);
+    const geometry = hasCommands
+      ? this.#layOut(servers.length, Math.max(minCommandsWidth, ...widths), textLines + maxCommands, keyHeight)
+      : this.#layOut(servers.length, Math.max(...widths), textLines, 0);
     if (!geometry) return;
     const name = (index: number) => servers[index]?.name ?? "?";
     // With real tabs, most redraws only add or remove messages, so the servers are not redrawn.
@@ -102,6 +107,7 @@ export class ClusterRing extends HTMLElement {
         set(node.element, "aria-pressed", String(picked !== undefined && "server" in picked && picked.server === i));
         this.#connect(line, i, moment);
       });
+    if (!same) this.#drawKey();
     set(
       this.#cuts,
       "d",
@@ -122,18 +128,26 @@ export class ClusterRing extends HTMLElement {
     if ("server" in what) this.#list[what.server]?.node.element.focus({ preventScroll: true });
   }
 
+  #drawKey(): void {
+    const parts = commandsKey(this.#list.map(({ node }) => node.commands));
+    drawOnce(this.#key, parts, () => parts.map(({ text, mark }) => h("span", { "data-mark": mark ?? false }, text)));
+  }
+
   #pick(what: Pick): void {
     this.dispatchEvent(new CustomEvent<Pick>("pick", { detail: what, bubbles: true }));
   }
 
-  /** Recomputes the layout if the number of servers, the longest name or the ring's size has changed. */
-  #layOut(n: number, longest: number, lines: number): Geometry | undefined {
+  /**
+   * Recomputes the layout if the number of servers, the longest name or the ring's size has changed. `footer` em stay
+   * free at the bottom.
+   */
+  #layOut(n: number, longest: number, lines: number, footer: number): Geometry | undefined {
     const { width, height, em } = this.#size;
     if (width === 0 || height === 0 || n === 0) return undefined;
     const now = `${n} ${longest} ${width} ${height} ${em} ${lines}`;
     if (now === this.#layoutKey) return this.#geometry;
     this.#layoutKey = now;
-    const geometry = (this.#geometry = layOut(n, width, height, em, longest * letterWidth, lines));
+    const geometry = (this.#geometry = layOut(n, width, height - footer * em, em, longest * letterWidth, lines));
     set(this.#picture, "viewBox", `0 0 ${width} ${height}`);
     for (const [key, value] of Object.entries({
       cx: geometry.center.x,

@@ -5,18 +5,28 @@ export function smallest(): number {
   return document.documentElement.hasAttribute("data-hall") ? Math.max(17, (28 / 1920) * innerWidth) : 12;
 }
 
-const context = document.createElement("canvas").getContext("2d");
+let context: CanvasRenderingContext2D | null | undefined;
 
-/** Returns the first text that fits a width in the element's font. If none fits, it returns the last one, truncated. */
-export function fit(texts: readonly string[], width: number, element: Element): string {
-  const text = texts.at(-1) ?? "";
-  if (text === "" || !context) return text;
+/** Returns an element's font, as a canvas needs it. This forces a style recalculation. */
+export function fontOf(element: Element): string {
   const style = getComputedStyle(element);
-  context.font = `${style.fontWeight} ${style.fontSize} ${style.fontFamily}`;
-  const fits = (words: string) => context.measureText(words).width <= width;
+  return `${style.fontWeight} ${style.fontSize} ${style.fontFamily}`;
+}
+
+/**
+ * Returns the first text that fits a width in a font, or in an element's font. If none fits, it returns the last one,
+ * truncated.
+ */
+export function fit(texts: readonly string[], width: number, font: Element | string): string {
+  const text = texts.at(-1) ?? "";
+  const pen = (context ??= document.createElement("canvas").getContext("2d"));
+  if (text === "" || !pen) return text;
+  pen.font = typeof font === "string" ? font : fontOf(font);
+  const fits = (words: string) => pen.measureText(words).width <= width;
   const fitting = texts.find(fits);
   if (fitting !== undefined) return fitting;
-  let length = text.length;
-  while (length > 0 && !fits(`${text.slice(0, length).trimEnd()}…`)) length--;
-  return length > 0 ? `${text.slice(0, length).trimEnd()}…` : "";
+  const letters = [...text],
+    cut = () => `${letters.join("").trimEnd()}…`;
+  while (letters.length > 0 && !fits(cut())) letters.pop();
+  return letters.length > 0 ? cut() : "";
 }

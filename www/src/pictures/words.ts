@@ -1,5 +1,6 @@
 // Describes a timeline's events in sentences, for captions and screen readers.
 
+import { formatList } from "../ui/labels";
 import type { Entry, MessageSent, ServerChange, ServerNow, Timeline, TimelineEvent } from "./timeline";
 
 const roles = {
@@ -79,7 +80,7 @@ function sentence(timeline: Timeline, event: TimelineEvent, flights: ReadonlyMap
       return `${name(event.server)} stores ${stored}`;
     }
     case "sent":
-      return isHeartbeat(event) ? "" : sending(event, name);
+      return isHeartbeat(event) ? "" : sending(event, [name(event.from)], [name(event.to)]);
     case "received": {
       const message = flights.get(event.message);
       return message && !isHeartbeat(message)
@@ -146,17 +147,25 @@ function change(is: ServerChange, who: string, name: (index: number) => string):
   return said.length > 0 ? `${who} ${said.join(", ")}` : "";
 }
 
-function sending(message: MessageSent, name: (index: number) => string): string {
-  const from = name(message.from);
-  const to = name(message.to);
-  const vote = message.type === "RequestVote" || message.type === "RequestPreVote";
-  if (vote && !message.reply) return `${from} asks ${to} for its vote in term ${message.term}`;
-  if (vote) return message.yes ? `${from} grants its vote to ${to}` : `${from} refuses its vote to ${to}`;
-  if (message.type === "AppendEntries" && !message.reply)
-    return `${from} sends ${count(message.entries!.length)} to ${to}`;
-  if (message.type === "AppendEntries")
-    return message.yes ? `${from} acknowledges ${to}'s entries` : `${from} rejects ${to}'s request`;
-  return `${from} sends ${kindOf(message)} to ${to}`;
+/**
+ * Returns a sentence, without a period, about a request from one server to several, or about the same reply from
+ * several servers to one.
+ */
+export function sending(message: MessageSent, senders: readonly string[], receivers: readonly string[]): string {
+  const [from, to] = [formatList(senders), formatList(receivers)];
+  const { type, term, yes } = message;
+  if (!message.reply) {
+    const [it, itsVote] = receivers.length > 1 ? ["they", "their votes"] : ["it", "its vote"];
+    if (type === "RequestPreVote") return `${from} asks ${to} whether ${it} would vote for ${from} in term ${term}`;
+    if (type === "RequestVote") return `${from} asks ${to} for ${itsVote} in term ${term}`;
+    if (type !== "AppendEntries") return `${from} sends ${kindOf(message)} to ${to}`;
+    return `${from} sends ${message.entries?.length ? count(message.entries.length) : "a heartbeat"} to ${to}`;
+  }
+  const [s, itsVote] = senders.length > 1 ? ["", "their votes"] : ["s", "its vote"];
+  if (type === "RequestPreVote") return `${from} would ${yes ? "" : "not "}vote for ${to}`;
+  if (type === "RequestVote") return `${from} ${yes ? "grant" : "refuse"}${s} ${itsVote} to ${to}`;
+  if (type !== "AppendEntries") return `${from} send${s} ${kindOf(message)} to ${to}`;
+  return yes ? `${from} acknowledge${s} ${to}'s entries` : `${from} reject${s} ${to}'s request`;
 }
 
 function count(entries: number): string {

@@ -11,7 +11,7 @@ function state(handover: boolean, bear: object | null): State {
     name: "Fox",
     leader: "O",
     members: bear ? [...members, { id: "B", name: "Bear", ...bear }] : members,
-    quorum: { voters: bear ? 3 : 2 },
+    configuration: { voters: bear ? ["B", "F", "O"] : ["F", "O"], outgoing: [] as string[] },
     election: { term: 5, leader: "O", previous: "B", handover, votes: ["O", "F"], durationMs: 48 },
   } as State;
 }
@@ -25,7 +25,7 @@ test("the summary names the cause of an election", () => {
     [false, { reachable: true }, "lost its leadership"],
   ] as const) {
     const { headline, details } = new ElectionNarrator().follow(state(handover, bear), 0)!;
-    assert.equal(headline, `Bear ${cause}. Owl was elected in term 5.`);
+    assert.equal(headline, `The leader, Bear, ${cause}. Owl was elected in term 5.`);
     assert.ok(details.startsWith(`Votes: Owl and Fox (2 of 3). ${handover ? "The handover" : "Failover"} took 48 ms`));
   }
 });
@@ -38,6 +38,20 @@ test("the summary stays the same when the old leader returns, is removed, or lea
   ] as const) {
     const narrator = new ElectionNarrator();
     assert.deepEqual(narrator.follow(state(true, first), 0), narrator.follow(state(true, later), 60_000));
+  }
+});
+
+test("the number of votes never contradicts the number of voters", () => {
+  for (const [voters, outgoing, votes, share] of [
+    ["BFO", "FO", "OFB", "3 of 3"],
+    ["FO", "BFO", "OFB", "3 of 3"],
+    ["FO", "", "OFB", "a majority"],
+    ["ABCFO", "", "OF", "a majority"],
+  ] as const) {
+    const now = state(false, {});
+    Object.assign(now.configuration, { voters: [...voters], outgoing: [...outgoing] });
+    now.election!.votes = [...votes];
+    assert.ok(new ElectionNarrator().follow(now, 0)!.details.includes(`(${share})`), `${votes} of ${voters}`);
   }
 });
 

@@ -1,6 +1,7 @@
 // Describes a change of leader in two sentences: what happened to the old leader, and how the new one was elected.
 
 import type { Election, State } from "../client/api";
+import type { TimelineServer } from "../pictures/timeline";
 import { duration, formatList, nameOf } from "../ui/labels";
 
 /**
@@ -13,6 +14,11 @@ export interface ElectionSummary {
   term: number;
   headline: string;
   details: string;
+  election: Election;
+  /** Why the previous leader was replaced, if this server knows. */
+  cause: "left" | "was cut off" | undefined;
+  /** The members at the time of the election, in the order of the ring. */
+  servers: readonly TimelineServer[];
 }
 
 /**
@@ -22,8 +28,9 @@ export interface ElectionSummary {
 export class ElectionNarrator {
   #term = 0;
   #since = 0;
-  #cause: "left" | "was cut off" | undefined;
-  #voters = 0;
+  #cause: ElectionSummary["cause"];
+  #voters: readonly string[] = [];
+  #members: readonly string[] = [];
   #names = new Map<string, string>();
 
   /**
@@ -37,7 +44,8 @@ export class ElectionNarrator {
       this.#term = election.term;
       this.#since = now;
       this.#cause = undefined;
-      this.#voters = state.quorum.voters;
+      this.#voters = [...new Set([...state.configuration.voters, ...state.configuration.outgoing])];
+      this.#members = [...new Set([election.previous, ...members.map(({ id }) => id)])].sort();
       this.#names.clear();
     }
     for (const { id, name } of members) this.#names.set(id, name);
@@ -50,12 +58,15 @@ export class ElectionNarrator {
       : (this.#cause ?? "lost its leadership");
     return {
       term,
+      election,
+      cause: this.#cause,
+      servers: this.#members.map((id) => ({ id, name: name(id) })),
       headline:
         leader === previous
           ? `${name(leader)} was re-elected in term ${term}.`
-          : `${name(previous)} ${fate}. ${name(leader)} was elected in term ${term}.`,
+          : `The leader, ${name(previous)}, ${fate}. ${name(leader)} was elected in term ${term}.`,
       details:
-        `Votes: ${formatList(votes.map(name))} (${votes.length} of ${this.#voters}). ` +
+        `Votes: ${formatList(votes.map(name))} (${shareOf(votes, this.#voters)}). ` +
         (handover
           ? `The handover took ${duration(durationMs)}.`
           : `Failover took ${duration(durationMs)}, counted from the old leader's last message.`),
@@ -63,7 +74,16 @@ export class ElectionNarrator {
   }
 }
 
-function causeOf({ previous }: Election, { members }: State): "left" | "was cut off" | undefined {
+/**
+ * Says how many of the voters elected the leader. It gives no numbers if they do not add up, which happens when this
+ * server had another configuration than the winner.
+ */
+function shareOf(votes: readonly string[], voters: readonly string[]): string {
+  const addsUp = votes.every((id) => voters.includes(id)) && 2 * votes.length > voters.length;
+  return addsUp ? `${votes.length} of ${voters.length}` : "a majority";
+}
+
+function causeOf({ previous }: Election, { members }: State): ElectionSummary["cause"] {
   const member = members.find(({ id }) => id === previous);
   if (member?.reachable) return undefined;
   return member?.blocked ? "was cut off" : "left";

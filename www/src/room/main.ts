@@ -3,7 +3,6 @@
 
 import { boot } from "./boot";
 import { onKey } from "../ui/dom";
-import { completeStep } from "./first-steps";
 import { live } from "./live";
 import { BootProgress } from "./elements/boot-progress";
 import { CommandConsole } from "./elements/command-console";
@@ -25,6 +24,7 @@ import { ServerRing } from "./elements/server-ring";
 import { StatusBanner } from "./elements/status-banner";
 import { TeachingPanel } from "./elements/teaching-panel";
 import { TabSet } from "./elements/tab-set";
+import { TourGuide } from "./elements/tour-guide";
 import { WelcomePanel } from "./elements/welcome-panel";
 import { ClusterRing } from "../pictures/ring";
 import { storeForOffline } from "../ui/offline";
@@ -47,9 +47,6 @@ void boot({
     window.tabraft = server;
     live.start(server);
     server.on("state", showInTabStrip); // also while the tab is hidden
-    server.on("state", ({ teaching }) => {
-      if (teaching.groups.length > 0) completeStep("seen");
-    });
     showInTabStrip(server.state());
     window.dispatchEvent(new Event("tabraft"));
     setTimeout(() => void storeForOffline(), offlineDelay);
@@ -73,6 +70,7 @@ customElements.define("tabraft-boot", BootProgress);
 customElements.define("cluster-ring", ClusterRing);
 customElements.define("tabraft-election", ElectionNote);
 customElements.define("tabraft-ring", ServerRing);
+customElements.define("tabraft-tour", TourGuide);
 customElements.define("tabraft-details", ServerDetails);
 customElements.define("tabraft-log", LogTable);
 customElements.define("tabraft-console", CommandConsole);

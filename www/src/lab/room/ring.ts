@@ -41,7 +41,7 @@ export class RoomRing {
         ...(!seat.up && { vacant: true, description: `S${n} is not running` }),
         standing: [does],
         // The empty list of entries makes the ring reserve a line for the note. A group's ring is too small for that.
-        ...(!this.group && { note: seat.digest?.raft ? latestChange(seat.digest.raft) : "", entries: [] }),
+        ...(!this.group && { note: seat.digest?.raft ? latestChange(seat.digest.raft) : "", commands: [] }),
       };
     });
     const { moment } = this.#traffic,

@@ -3,14 +3,17 @@
 import type { Result } from "../../client/api";
 import { findServer, matchNormalized, parse, type ServerCommand } from "../../ui/console-syntax";
 import { h } from "../../ui/dom";
-import { completeStep } from "../first-steps";
 import { live } from "../live";
 import { cutOff } from "../network";
+import { recentCommands } from "../recent-commands";
 import { duration, membersOf } from "../../ui/labels";
 import { ownValue } from "../../ui/own";
 import { CommandLine } from "./command-line";
 import type { KeysHelp } from "./keys-help";
 import type { WelcomePanel } from "./welcome-panel";
+
+/** A write is drawn as waiting once it has taken this many milliseconds. Most are committed much sooner. */
+const waitingAfter = 200;
 
 export class CommandConsole extends CommandLine {
   override connectedCallback(): void {
@@ -40,13 +43,30 @@ export class CommandConsole extends CommandLine {
       document.querySelector<KeysHelp>("tabraft-keys")!.open();
       return "the help is open; ? opens it, too";
     }
-    if ("key" in command && command.name !== "get") completeStep("sent");
+    const answered = showWhileWaiting(command);
     try {
       return await run(await withStoredSpelling(command), began);
     } finally {
+      answered();
       live.redraw();
     }
   }
+}
+
+/** Shows a slow write beside this tab's server, until the returned function is called. */
+function showWhileWaiting(command: ServerCommand): () => void {
+  if (!("key" in command) || command.name === "get" || !live.state) return () => {};
+  const { name, key } = command,
+    text = name === "put" ? `${key} = ${command.value}` : `${name} ${key}`,
+    write = { name, text, after: live.state.lastIndex };
+  const timer = setTimeout(() => {
+    recentCommands.waiting.add(write);
+    live.redraw();
+  }, waitingAfter);
+  return () => {
+    clearTimeout(timer);
+    recentCommands.waiting.delete(write);
+  };
 }
 
 /**

@@ -60,7 +60,7 @@ export abstract class CommandLine extends HTMLElement {
   /** Sets the example commands, which are shown as buttons, and the text beside the title. */
   protected offer(examples: readonly string[], ...summary: (Node | string)[]): void {
     this.#input.placeholder = examples[0]!;
-    renew(this.#examples, ...examples.map((line) => button(line, () => this.#enter(line))));
+    renew(this.#examples, ...examples.map((line) => button(line, () => this.enter(line))));
     renew(this.#summary, ...summary);
   }
 
@@ -93,10 +93,11 @@ export abstract class CommandLine extends HTMLElement {
     const line = this.#input.value.trim();
     if (line === "") return;
     this.#input.value = this.#draft = "";
-    this.#enter(line);
+    this.enter(line);
   }
 
-  #enter(line: string): void {
+  /** Runs a line as if the user had typed it. */
+  enter(line: string): void {
     if (this.#history.at(-1) !== line) this.#history.push(line);
     if (this.#history.length > maxHistoryLines) this.#history.shift();
     this.#historyIndex = this.#history.length;

@@ -1,8 +1,10 @@
-// <tabraft-election> describes the last change of leader, until it is dismissed.
+// <tabraft-election> describes the last change of leader, until it is dismissed, and offers its replay.
 
 import { button, h, say, set } from "../../ui/dom";
 import { ElectionNarrator, type ElectionSummary } from "../election";
 import { live } from "../live";
+import { showReplay } from "../replay/dialog";
+import type { ElectionRecord } from "../replay/record";
 
 export class ElectionNote extends HTMLElement {
   #headline = h("strong");
@@ -13,6 +15,7 @@ export class ElectionNote extends HTMLElement {
   connectedCallback(): void {
     this.append(
       h("div", { role: "status" }, this.#headline, this.#details),
+      button("Replay the election", () => void this.#replay(), { class: "replay" }),
       button("✕", () => this.#dismiss(), { class: "quiet", "aria-label": "Dismiss" }),
     );
     this.#draw();
@@ -22,6 +25,13 @@ export class ElectionNote extends HTMLElement {
       live.api!.on("state", (state) => (this.#summary = narrator.follow(state, performance.now()))),
     );
     live.watch(() => this.#draw());
+  }
+
+  async #replay(): Promise<void> {
+    const summary = this.#summary;
+    // The call fails if the server has just stopped. Then, or after another election, this note is about to change.
+    const record = (await live.api!.electionRecord().catch(() => null)) as ElectionRecord | null;
+    if (summary && record?.term === summary.term) showReplay(record, summary, live.state!.id);
   }
 
   #dismiss(): void {

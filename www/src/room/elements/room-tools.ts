@@ -6,6 +6,7 @@ import { roomText } from "../../ui/labels";
 import { at } from "../../ui/site";
 import { invitation, openAnotherTab } from "../invitation";
 import { live } from "../live";
+import { storeStage } from "../tour";
 import type { InviteDialog } from "./invite-dialog";
 import type { TeachingPanel } from "./teaching-panel";
 
@@ -38,6 +39,10 @@ export class RoomTools extends HTMLElement {
           button("Teaching tools", () => document.querySelector<TeachingPanel>("tabraft-teaching")?.toggle(), {
             title: "Slow motion, partitions and elections for the whole room",
           }),
+          button("Start the tour", () => {
+            storeStage("begun");
+            live.redraw();
+          }),
           this.#crash,
           this.#home,
         ),
@@ -49,8 +54,8 @@ export class RoomTools extends HTMLElement {
   #draw(state: State): void {
     say(this.#room, roomText(state));
     set(this.#home, "hidden", !state.room.guest);
-    // During a lesson, the lesson's step is the primary action.
-    this.#open.classList.toggle("primary", !document.querySelector("tabraft-lesson:not([hidden])"));
+    // During a lesson or the tour, its step is the primary action.
+    this.#open.classList.toggle("primary", !document.querySelector(":is(tabraft-lesson, tabraft-tour):not([hidden])"));
     this.#crash.disabled = state.role === "stopped"; // the banner offers the restart
   }
 }

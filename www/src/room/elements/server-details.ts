@@ -2,6 +2,7 @@
 
 import type { Member, State } from "../../client/api";
 import { button, h, onKey, renew, say } from "../../ui/dom";
+import { mayReopen, openAnotherTab } from "../invitation";
 import { live } from "../live";
 import { cutOff } from "../network";
 import type { ForceCluster } from "./force-cluster";
@@ -34,6 +35,10 @@ export class ServerDetails extends HTMLElement {
       "brings this server back.",
   );
   #facts = h("dl");
+  #reopen = button("Reopen", () => openAnotherTab(), {
+    class: "primary",
+    title: "A new tab takes over a closed server of this browser",
+  });
   #lead = button("Make leader", () => this.#do(() => live.api?.transfer(this.#id)));
   #campaign = button(
     "Time out now",
@@ -90,6 +95,7 @@ export class ServerDetails extends HTMLElement {
         h(
           "div",
           { class: "actions" },
+          this.#reopen,
           this.#lead,
           this.#campaign,
           this.#cut,
@@ -152,6 +158,7 @@ export class ServerDetails extends HTMLElement {
     this.#campaign.hidden = !member.voter || member.role === "leader" || !there;
     this.#cut.hidden = members.length < 2 || !there || cut; // the banner has the button that heals a cut
     this.#away.hidden = there || state.role === "stopped";
+    this.#reopen.hidden = there || !mayReopen(member, state);
     this.#restore.hidden = !member.self || !there || state.kept.length === 0;
     this.#snapshot.hidden = !member.self || !there;
     this.#remove.hidden = member.self && !there;
@@ -199,8 +206,9 @@ function factsOf(member: Member, state: State): [string, string][] {
     if (host) facts.push(["runs", `${host}, since its own is closed`]);
     facts.push(["link", linkText(member)]);
     if (member.ageMs !== null) facts.push(["its log", entriesText(member)]);
-    if (member.leader) facts.push(["follows", member.leader === member.id ? "itself" : nameOf(state, member.leader)]);
-    if (member.hidden) facts.push(["its tab", "in the background"]);
+    if (member.leader && standing(member) !== "away")
+      facts.push(["follows", member.leader === member.id ? "itself" : nameOf(state, member.leader)]);
+    if (member.hidden && standing(member) !== "away") facts.push(["its tab", "in the background"]);
     if (member.ageMs !== null) facts.push(["as of", staleText(member) || `${duration(member.ageMs)} ago`]);
     if (member.rttMs !== null) facts.push(["round trip", duration(member.rttMs)]);
     if (member.matchIndex !== null) facts.push(["matchIndex", `${member.matchIndex} of ${state.lastIndex}`]);

@@ -1,16 +1,17 @@
-// <tabraft-ring> shows the cluster of real tabs on the same ring as the lessons, with the newest entries of each log.
+// <tabraft-ring> shows the cluster of real tabs on the same ring as the lessons, with the newest commands of each log.
 // Only the messages that this tab sends and receives are drawn. There are always at least three slots, and a click on
 // an empty one opens a tab.
 
 import type { Member, MessageEvent, State } from "../../client/api";
 import { h, say, set } from "../../ui/dom";
 import { openAnotherTab } from "../invitation";
+import { recentCommands } from "../recent-commands";
 import { TextDebouncer } from "../debounce";
 import { live } from "../live";
 import { cutLinks } from "../network";
 import type { Pick, RingServer } from "../../pictures/ring";
 import { newServer, type Role, type ServerNow } from "../../pictures/timeline";
-import type { Square } from "../../pictures/ring-node";
+import { describeCommands } from "../../pictures/ring-commands";
 import { Traffic } from "../../pictures/traffic";
 import {
   hostText,
@@ -30,8 +31,6 @@ import {
 const minSlots = 3;
 /** A follower that lags by fewer entries than this counts as keeping up. */
 const tolerableLag = 10;
-/** The number of entries that are shown for each server. */
-const entriesPerServer = 6;
 
 const vacant: RingServer = {
   id: "",
@@ -46,9 +45,6 @@ export class ServerRing extends HTMLElement {
   #ring = h("cluster-ring");
   #name = h("strong");
   #summary = h("p", { class: "summary" });
-  /** The terms of the newest entries in this tab's log, by index. */
-  #terms = new Map<number, number>();
-  #termsKey = "";
   #servers: RingServer[] = [];
   #members: Member[] = [];
   #debouncer = new TextDebouncer();
@@ -78,12 +74,12 @@ export class ServerRing extends HTMLElement {
     // The background has the color of the leader's term, and is gray without a leader.
     set(this, "data-tint", state.leader !== "" && !lostLeader(state) && state.term % 6);
     this.#members = membersOf(state);
-    const last = Math.max(...this.#members.map((member) => member.lastIndex));
-    await this.#readTerms(state, last - entriesPerServer + 1);
-    this.#servers = this.#members.map((member) => ({
-      ...serverLabels(member, state, this.#progress(member, state)),
-      entries: squaresOf(member, last, this.#terms),
-    }));
+    await recentCommands.follow(state, (from, to) => live.api!.entriesOf(from, to));
+    this.#servers = this.#members.map((member) => {
+      const labels = serverLabels(member, state, this.#progress(member, state)),
+        commands = recentCommands.of(member.id);
+      return { ...labels, commands, description: labels.description + describeCommands(commands) };
+    });
     const free = state.role === "stopped" ? 0 : Math.max(0, minSlots - this.#members.length);
     for (let i = 0; i < free; i++) this.#servers.push(vacant);
     const indexOf = (id: string) => {
@@ -115,16 +111,6 @@ export class ServerRing extends HTMLElement {
     );
   }
 
-  /** Reads the terms of this tab's entries from an index on, if its log has changed. */
-  async #readTerms({ cluster, term, lastIndex, commitIndex }: State, from: number): Promise<void> {
-    const now = `${cluster} ${term} ${lastIndex} ${commitIndex} ${from}`;
-    if (now === this.#termsKey) return;
-    this.#termsKey = now;
-    // The call fails if the server has stopped.
-    const entries = await live.api!.entriesOf(Math.max(1, from), lastIndex).catch(() => []);
-    this.#terms = new Map(entries.map(({ index, term }) => [index, term]));
-  }
-
   #send(message: MessageEvent): void {
     const self = this.#members.findIndex((member) => member.self);
     if (message.dir === "received" && message.type === "AppendEntries") this.#traffic.leaderHeard(self);
@@ -149,23 +135,8 @@ export class ServerRing extends HTMLElement {
   }
 }
 
-/**
- * Returns a member's newest entries, up to index `last`. An entry's term is known only if the entry must equal this
- * tab's entry at that index: it is committed, or this tab is the leader and the member's matchIndex covers the entry.
- */
-function squaresOf(member: Member, last: number, terms: ReadonlyMap<number, number>): Square[] {
-  if (member.ageMs === null) return [];
-  const same = member.self ? Infinity : Math.max(member.commitIndex, member.matchIndex ?? 0);
-  return Array.from({ length: Math.min(entriesPerServer, last) }, (_, i): Square => {
-    const index = last - Math.min(entriesPerServer, last) + 1 + i;
-    if (index > Math.max(member.lastIndex, member.matchIndex ?? 0)) return null;
-    const state = index <= member.lastApplied ? "applied" : index <= member.commitIndex ? "committed" : "stored";
-    return { term: index <= same ? (terms.get(index) ?? null) : null, state };
-  });
-}
-
 /** Returns the texts beside a server: its role, and then the most important fact. */
-function serverLabels(member: Member, state: State, progress: string): RingServer {
+function serverLabels(member: Member, state: State, progress: string): RingServer & { description: string } {
   const votes = voteText(member, state);
   const removal = removalText(member);
   const stale = staleText(member);

@@ -3,7 +3,6 @@
 
 import type { State } from "../../client/api";
 import { button, h, renew, say, set } from "../../ui/dom";
-import { nextStep } from "../first-steps";
 import { TextDebouncer } from "../debounce";
 import { openNewRoom, classPage, goBack, isClassRoom, leftRoom } from "../left-room";
 import { live } from "../live";
@@ -140,13 +139,12 @@ export class StatusBanner extends HTMLElement {
       const welcome = isNew && !busy ? welcomeBackText(state, new Date()) : "";
       if (!busy) this.#greets = welcome !== "";
       const more = busy ? "" : this.#debouncer.text("replication", replicationText(state), allCommitted);
-      const next = more === allCommitted ? nextStep(state) : undefined;
       this.#show(
         busy ? "busy" : "well",
         welcome || healthyStatus(state),
         "",
-        next?.text ?? more,
-        resetTeachingRemedy(state) ?? switchRoomRemedy(state, welcome !== "") ?? next?.help,
+        more,
+        resetTeachingRemedy(state) ?? switchRoomRemedy(state, welcome !== ""),
       );
       return;
     }

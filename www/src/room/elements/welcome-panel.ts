@@ -4,9 +4,9 @@
 import { button, h, set, svg } from "../../ui/dom";
 import { progress } from "../../ui/progress";
 import { at } from "../../ui/site";
-import { completeStep, isFirstVisit } from "../first-steps";
 import { openAnotherTab } from "../invitation";
 import { live } from "../live";
+import { beginTour, isFirstVisit } from "../tour";
 import { partsOf, type CurriculumPart } from "./my-progress";
 import { headline } from "./room-tools";
 
@@ -40,7 +40,7 @@ export class WelcomePanel extends HTMLElement {
     );
     set(document.body, "data-first", true);
     const unwatch = live.watch((state) => {
-      completeStep("begun"); // further tabs skip the introduction
+      beginTour(); // further tabs skip the introduction
       if (state.members.length < 2 && state.lastOpened === 0) return;
       unwatch();
       this.end();
@@ -49,9 +49,10 @@ export class WelcomePanel extends HTMLElement {
 
   /** Removes the introduction, and shows the log and the console. */
   end(): void {
-    completeStep("begun");
+    beginTour();
     set(document.body, "data-first", false);
     this.remove();
+    live.redraw(); // the tour takes over
   }
 }
 

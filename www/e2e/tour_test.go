@@ -1,0 +1,177 @@
+package e2e
+
+import (
+	"fmt"
+	"maps"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp/kb"
+
+	"tabraft/raft/testkit/tier"
+)
+
+// A visitorTab is a tab in which a test can take the tour.
+type visitorTab[T any] interface {
+	browserTab[T]
+	resizableTab
+	click(selector string)
+	press(keys string)
+	// clickToOpen clicks an element, and returns the tab that it opens.
+	clickToOpen(selector string) T
+}
+
+const (
+	tourStep   = "tabraft-tour"
+	tourButton = "tabraft-tour button.primary"
+	// drawnCommands evaluates to the commands that are visible beside each server, by the server's name.
+	drawnCommands = `Object.fromEntries([...document.querySelectorAll("tabraft-ring .server")].map((server) => [
+		server.querySelector(".name").textContent,
+		[...server.querySelectorAll(".command")].filter((command) => command.checkVisibility())
+			.map((command) => command.textContent.trim()).join(", ")]))`
+)
+
+func TestTour(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	takeTour(t, &startRoom(t, browserOptions{}).cluster)
+}
+
+func TestFirefoxTour(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	takeTour(t, &startFoxRoom(t).cluster)
+}
+
+// takeTour follows the first page's tour with mouse and keyboard, and checks what is drawn after each step.
+func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
+	first := c.openTab()
+	waitText(t, first, "body.up tabraft-welcome", "Open another tab", gatherTimeout)
+	second := first.clickToOpen("tabraft-welcome button.primary")
+	c.waitCluster(2, first, second)
+	second.front()
+	waitText(t, second, tourStep, "Open one more tab", spreadTimeout)
+	tabs := []T{first, second, second.clickToOpen(tourButton)}
+	c.waitCluster(3, tabs...)
+	// Slow motion lengthens the election timeout, so that a busy machine causes no elections of its own.
+	first.eval("tabraft.teach({slow: 8})", nil)
+	for _, tb := range tabs {
+		waitTrue(t, tb, "slow motion", gatherTimeout, "tabraft.state().teaching.slow === 8")
+	}
+	leader := c.waitCluster(3, tabs...)
+	survivors := except(tabs, leader)
+	tb := survivors[0]
+	closed, here, other := leader.state().Name, tb.state().Name, survivors[1].state().Name
+	const green, circle = "✓ color = green", "✓ shape = circle"
+
+	tb.front()
+	waitText(t, tb, tourStep, "Write something", spreadTimeout)
+	waitDrawn(t, tb, map[string]string{closed: "", here: "", other: ""})
+	lookAtTour(t, tb, "1 open")
+	tb.click(tourButton)
+	waitDrawn(t, tb, map[string]string{closed: green, here: green, other: green})
+	waitText(t, tb, tourStep, "Close the tab of "+closed, spreadTimeout)
+	lookAtTour(t, tb, "2 write")
+
+	leader.front() // so both survivors are hidden during the election
+	leader.startClose()
+	successor, _ := c.waitLeader(leadTimeout, 3, survivors...)
+	for _, survivor := range []T{survivors[1], tb} {
+		survivor.front()
+		waitText(t, survivor, tourStep, "Write again", spreadTimeout)
+		waitDrawn(t, survivor, map[string]string{closed: green, here: green, other: green})
+		watchReplay(t, survivor, closed, successor.state().Name, except(survivors, successor)[0].state().Name)
+	}
+	lookAtTour(t, tb, "3 kill")
+
+	tb.press("/put shape circle" + kb.Enter)
+	both := green + ", " + circle
+	waitDrawn(t, tb, map[string]string{closed: green + ", ✕ shape = circle", here: both, other: both})
+	waitText(t, tb, tourStep, "Bring "+closed+" back", spreadTimeout)
+	lookAtTour(t, tb, "5 write again")
+	tb.click(`tabraft-ring .server[data-role="down"] .disc`)
+	waitText(t, tb, "tabraft-details button.primary", "Reopen", spreadTimeout)
+	reopened := tb.clickToOpen("tabraft-details button.primary")
+	tabs = append(survivors, reopened)
+	leader = c.waitCluster(3, tabs...)
+	reopened.front()
+	waitDrawn(t, reopened, map[string]string{closed: both, here: both, other: both})
+	waitText(t, reopened, tourButton, "Cut off "+leader.state().Name, spreadTimeout)
+	lookAtTour(t, reopened, "6 reopen")
+
+	reopened.click(tourButton)
+	waitText(t, reopened, tourStep, "has stepped down", leadTimeout)
+	waitText(t, reopened, tourStep, "they have elected", leadTimeout)
+	lookAtTour(t, reopened, "7 cut off")
+	leader.front()
+	leader.press("/put size big" + kb.Enter)
+	all := map[string]string{closed: both, here: both, other: both}
+	all[leader.state().Name] += ", … size = big"
+	waitDrawn(t, leader, all)
+	waitText(t, leader, tourStep, "Only a majority goes on", spreadTimeout)
+	leader.click(tourButton)
+	waitText(t, leader, tourStep, "That is Raft", leadTimeout)
+	leader.click(`tabraft-tour [aria-label="End the tour"]`)
+	waitTrue(t, leader, "the tour to end", spreadTimeout, `document.querySelector("tabraft-tour").hidden`)
+}
+
+// watchReplay opens the replay of the last election, steps through it, and returns to the room.
+func watchReplay[T visitorTab[T]](t *testing.T, tb T, closed, winner, voter string) {
+	t.Helper()
+	waitText(t, tb, "tabraft-election", "The leader, "+closed+", left. "+winner+" was elected", spreadTimeout)
+	waitText(t, tb, "tabraft-election", "(2 of 3). Failover took", spreadTimeout)
+	tb.click("tabraft-election button.replay")
+	text := waitText(t, tb, "dialog.replay", "Messages between other servers are missing", spreadTimeout)
+	for _, sentence := range []string{
+		closed + " sends ", "The connection to " + closed + " closes", voter + " would vote for " + winner,
+		voter + " grants its vote to " + winner, "Elected by the votes of " + winner + " and " + voter,
+	} {
+		var found bool
+		if _, text, found = strings.Cut(text, sentence); !found {
+			t.Fatalf("the replay of %v lacks %q, or has it too early", tb, sentence)
+		}
+	}
+	tb.eval(`[...document.querySelectorAll("dialog.replay li")].find((step) => step.textContent.includes("grants"))
+		.firstElementChild.id = "vote"`, nil)
+	tb.eval(`document.querySelector("#vote").scrollIntoView()`, nil)
+	tb.click("#vote")
+	waitTrue(t, tb, "the vote on the ring", spreadTimeout,
+		`document.querySelector("dialog.replay .message[data-reply] text")?.textContent === "✓"`)
+	waitText(t, tb, "dialog.replay #vote[aria-current]", "Vote", spreadTimeout)
+	lookAtTour(t, tb, "4 replay in "+tb.state().Role)
+	tb.press(kb.Escape)
+	waitTrue(t, tb, "the room", spreadTimeout, `document.querySelector("dialog.replay") === null`)
+}
+
+// waitDrawn waits until the ring shows exactly the given commands beside each server.
+func waitDrawn(t *testing.T, tb anyTab, want map[string]string) {
+	t.Helper()
+	waitFor(t, fmt.Sprintf("%v to draw %v", tb, want), spreadTimeout, func() error {
+		var got map[string]string
+		if err := tb.tryEval(drawnCommands, &got); err != nil || maps.Equal(got, want) {
+			return err
+		}
+		return fmt.Errorf("it draws %v", got)
+	})
+}
+
+// lookAtTour checks that a step of the tour is readable in all views. The layout is the same in all browsers, and
+// resizing Firefox is slow, so only Chromium is checked.
+func lookAtTour(t *testing.T, tb resizableTab, step string) {
+	t.Helper()
+	if _, isChromium := tb.(*tab); isChromium {
+		wantReadable(t, tb, "tour "+step)
+	}
+}
+
+func (tb *tab) clickToOpen(selector string) *tab {
+	b := tb.browser
+	b.t.Helper()
+	return b.adopt(newTab(b.t, b.pages, func() { tb.click(selector) }))
+}
+
+func (tb *firefoxTab) clickToOpen(selector string) *firefoxTab {
+	f := tb.browser
+	f.t.Helper()
+	return f.adopt(newTab(f.t, f.contexts, func() { tb.click(selector) }))
+}

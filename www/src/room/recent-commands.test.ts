@@ -1,0 +1,104 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { LogEntry, Member, State } from "../client/api";
+import { RecentCommands } from "./recent-commands";
+
+/** A tab with the server A, beside the members B and C. Its log is a list of texts, of term 2 unless they say "3:". */
+class Tab {
+  commands = new RecentCommands();
+  log: string[] = [];
+  reads = 0;
+
+  async show(own: Partial<State>, b: Partial<Member> = {}, c: Partial<Member> = {}) {
+    const lastIndex = this.log.length;
+    const standing = { role: "follower", term: 2, lastIndex, durableIndex: lastIndex, commitIndex: lastIndex };
+    const member = (id: string, change: object) => ({ ...standing, id, reachable: true, ageMs: 0, ...change });
+    const members = [member("A", { ...own, self: true }), member("B", b), member("C", c)];
+    const state = { ...standing, id: "A", cluster: "1", firstIndex: 1, leader: "", members, ...own } as State;
+    await this.commands.follow(state, (from, to) => {
+      this.reads++;
+      return Promise.resolve(this.log.map(entryOf).slice(from - 1, to));
+    });
+    return ["A", "B", "C"].map((id) =>
+      this.commands
+        .of(id)
+        .map(({ text, mark }) => `${text} ${mark ?? "?"}`)
+        .join(", "),
+    );
+  }
+}
+
+function entryOf(line: string, i: number): LogEntry {
+  const text = line.replace(/^3:/, "");
+  return { index: i + 1, term: text === line ? 2 : 3, kind: text === "no-op" ? "noop" : "command", text };
+}
+
+const everywhere = (text: string) => [text, text, text];
+
+test("Raft's own entries never push out a user's commands", async () => {
+  const internal = ["no-op", "client session opened", "new link", "put x = 1 (repeated, no effect)"];
+  const tab = new Tab();
+  tab.log = ["put x = 1"];
+  for (let round = 0; round < 100; round++) {
+    tab.log.push(...internal);
+    assert.deepEqual(await tab.show({}), everywhere("x = 1 committed"));
+  }
+  assert.ok(tab.reads <= 101, "committed entries are read once");
+  const reloaded = Object.assign(new Tab(), { log: tab.log });
+  assert.deepEqual(await reloaded.show({}), everywhere("x = 1 committed"));
+});
+
+test("a closed server keeps what it had, lacks later writes, and gets them when it returns", async () => {
+  const tab = new Tab();
+  tab.log = ["put x = 1"];
+  await tab.show({});
+  tab.log.push("3:no-op", "3:put y = 2");
+  const both = "x = 1 committed, y = 2 committed";
+  // Its last report is even older than the first write.
+  const closed = { reachable: false, lastIndex: 0, commitIndex: 0 };
+  assert.deepEqual(await tab.show({ term: 3 }, { term: 3 }, closed), [both, both, "x = 1 committed, y = 2 missing"]);
+  assert.deepEqual(await tab.show({ term: 3 }, { term: 3 }, { term: 3 }), everywhere(both));
+});
+
+test("nothing is claimed about a server without a report, or about a connected one whose report is late", async () => {
+  const tab = new Tab();
+  tab.log = ["put x = 1"];
+  const empty = { lastIndex: 0, commitIndex: 0 };
+  assert.deepEqual(await tab.show({}, empty, { ...empty, reachable: false, ageMs: null }), [
+    "x = 1 committed",
+    "x = 1 ?",
+    "x = 1 ?",
+  ]);
+});
+
+test("the entry of a leader that is cut off is its own, although the others commit another at that index", async () => {
+  const tab = new Tab();
+  tab.log = ["put a = 1", "put b = 1", "put c = 1", "put x = 1"];
+  const others = { reachable: false, term: 3, lastIndex: 9, commitIndex: 9 };
+  const before = "b = 1 committed, c = 1 committed";
+  assert.deepEqual(await tab.show({ role: "leader", commitIndex: 3 }, others, others), [
+    `${before}, x = 1 stored`,
+    `${before}, x = 1 ?`,
+    `${before}, x = 1 ?`,
+  ]);
+  tab.log[3] = "3:no-op"; // the new leader overwrites it
+  assert.deepEqual(await tab.show({ term: 3 }), everywhere(`a = 1 committed, ${before}`));
+});
+
+test("a write waits until it is in the log, and is then shown once", async () => {
+  const tab = new Tab();
+  tab.log = ['put "a b" = 1'];
+  tab.commands.waiting.add({ name: "put", text: "a b = 1", after: 1 });
+  assert.equal((await tab.show({}))[0], '"a b" = 1 committed, a b = 1 waiting');
+  tab.log.push('put "a b" = 1');
+  assert.equal((await tab.show({ commitIndex: 1 }))[0], '"a b" = 1 committed, "a b" = 1 stored');
+});
+
+test("a stopped server keeps its commands, and another cluster has none of them", async () => {
+  const tab = new Tab();
+  tab.log = ["put x = 1"];
+  await tab.show({});
+  tab.log = [];
+  assert.equal((await tab.show({ role: "stopped", lastIndex: 1 }))[0], "x = 1 committed");
+  assert.deepEqual(await tab.show({ cluster: "2" }), everywhere(""));
+});
