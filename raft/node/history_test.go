@@ -37,8 +37,9 @@ func withLoneServer(t *testing.T, stored Recovery, test func(*testing.T, *loneSe
 			Entries:   append(raft.BootstrapCluster(1, 2, 3).Entries, raft.Entry{Index: 2, Term: 2, Kind: raft.EntryNoop}),
 		}
 		var err error
-		s.Node, err = Start(Config{ID: 1, Cluster: testCluster, Storage: s.disk, Transport: s, Machine: &list{},
-			Clock: NewSystemClock(), Rand: rand.New(rand.NewPCG(1, 1)), Repair: true})
+		s.Node, err = Start(Config{ID: 1, Cluster: testCluster, Storage: s.disk, Transport: s,
+			Machine: &list{shared: &sequence{t: t}}, Clock: NewSystemClock(), Rand: rand.New(rand.NewPCG(1, 1)),
+			Repair: true})
 		must.Succeed(t, err)
 		defer time.Sleep(time.Second) // lets the last save end
 		defer s.Stop()

@@ -26,8 +26,32 @@ const (
 
 var defaults = raft.Config{}.WithDefaults()
 
-// list is a state machine that remembers every command.
+// sequence is the longest list of commands that any server of a cluster has had.
+type sequence struct {
+	t        *testing.T
+	mu       sync.Mutex
+	commands []string
+	diverged bool // only the first difference is reported
+}
+
+// compare fails the test unless a server's commands from a position on are those that the other servers have there.
+func (s *sequence) compare(from int, commands []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for i := from; i < len(commands) && !s.diverged; i++ {
+		if i == len(s.commands) {
+			s.commands = append(s.commands, commands[i])
+		} else if commands[i] != s.commands[i] {
+			s.diverged = true
+			s.t.Errorf("command %d is %.40q on one server, and %.40q on another", i+1, commands[i], s.commands[i])
+		}
+	}
+}
+
+// list is a state machine that remembers every command, and compares it with those of the other servers.
 type list struct {
+	shared *sequence
+
 	mu       sync.Mutex
 	commands []string
 	restored int
@@ -37,6 +61,7 @@ func (l *list) Apply(index uint64, command []byte) []byte {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.commands = append(l.commands, string(command))
+	l.shared.compare(len(l.commands)-1, l.commands)
 	return fmt.Appendf(nil, "%d:%s", index, command)
 }
 
@@ -53,7 +78,9 @@ func (l *list) Restore(data []byte) error {
 	defer l.mu.Unlock()
 	l.restored++
 	l.commands = nil
-	return json.Unmarshal(data, &l.commands)
+	err := json.Unmarshal(data, &l.commands)
+	l.shared.compare(0, l.commands)
+	return err
 }
 
 func (l *list) restores() int {
@@ -83,6 +110,8 @@ type cluster struct {
 	net     *MemoryNetwork
 	clock   *SystemClock
 	servers map[raft.ID]*server
+	// history is the sequence of the servers that start later.
+	history *sequence
 	// configure, if set, changes the Config of servers that start later.
 	configure func(*Config)
 	// launch starts a node.
@@ -103,7 +132,7 @@ func ofThree(t *testing.T, test func(t *testing.T, c *cluster)) {
 
 func newCluster(t *testing.T) *cluster {
 	c := &cluster{t: t, net: NewMemoryNetwork(linkDelay), clock: NewSystemClock(), servers: map[raft.ID]*server{}}
-	c.launch = Start
+	c.launch, c.history = Start, &sequence{t: t}
 	t.Cleanup(func() {
 		for _, s := range c.servers {
 			if s.Node != nil {
@@ -126,7 +155,7 @@ func (c *cluster) start(id raft.ID) *server {
 		}
 		c.servers[id] = s
 	}
-	s.port, s.machine = c.net.Port(id), &list{}
+	s.port, s.machine = c.net.Port(id), &list{shared: c.history}
 	cfg := Config{
 		ID: id, Cluster: s.cluster, Storage: s.storage, Transport: s.port, Machine: s.machine, Clock: c.clock,
 		Rand:     rand.New(rand.NewPCG(uint64(id), 1)),

@@ -139,6 +139,7 @@ func TestSoleServerThatBootstrapsAgainStopsPermanently(t *testing.T) {
 		f.grow(3, 2, 3)
 		f.down(1, 2, 3)
 		delete(f.disks, 1)
+		f.beginHistory(f.disks[2], f.disks[3])
 		f.up(1)
 		f.propose(f.servers[1], "second history")
 		f.up(2, 3)
@@ -165,6 +166,7 @@ func TestServerWithTheLostWritesStopsAfterBothSidesHaveCompacted(t *testing.T) {
 		fill(1, 100)
 		f.down(1, 2)
 		delete(f.disks, 2)
+		f.beginHistory(f.disks[1])
 		f.up(2, 3)
 		f.servers[2].AcceptLoss()
 		f.settle()
@@ -199,7 +201,8 @@ func TestServersRecoverOverATransportWithoutReports(t *testing.T) {
 		f := &bootstrapCluster{cluster: c, disks: map[raft.ID]*disk{}}
 		start := func(ids ...raft.ID) {
 			for _, id := range ids {
-				s := &server{id: id, storage: f.disks[id].MemoryStorage, port: c.net.Port(id), machine: &list{}}
+				s := &server{id: id, storage: f.disks[id].MemoryStorage, port: c.net.Port(id),
+					machine: &list{shared: c.history}}
 				var err error
 				s.Node, err = Start(Config{ID: id, Cluster: testCluster, Storage: f.disks[id], Transport: s.port,
 					Machine: s.machine, Clock: c.clock, Rand: rand.New(rand.NewPCG(uint64(id), 0))})

@@ -3,6 +3,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -63,6 +64,8 @@ type bootstrapCluster struct {
 	random *rand.Rand
 	size   int
 	disks  map[raft.ID]*disk
+	// former has the sequences of the disks that belong to an earlier history.
+	former map[*disk]*sequence
 	// mu guards cut and the servers' nodes.
 	mu  sync.Mutex
 	cut map[[2]raft.ID]bool
@@ -85,6 +88,15 @@ func withBootstrapCluster(t *testing.T, size int, seed uint64, test func(t *test
 		})
 		test(t, f)
 	})
+}
+
+// beginHistory announces a second history, which all disks except the given ones will have.
+func (f *bootstrapCluster) beginHistory(former ...*disk) {
+	f.former = map[*disk]*sequence{}
+	for _, d := range former {
+		f.former[d] = f.history
+	}
+	f.history = &sequence{t: f.t}
 }
 
 func (f *bootstrapCluster) ids() (ids []raft.ID) {
@@ -127,7 +139,8 @@ func (f *bootstrapCluster) up(ids ...raft.ID) {
 			f.disks[id] = newDisk()
 		}
 		d := f.disks[id]
-		s := &server{id: id, storage: d.MemoryStorage, port: f.net.Port(id), machine: &list{}}
+		machine := &list{shared: cmp.Or(f.former[d], f.history)}
+		s := &server{id: id, storage: d.MemoryStorage, port: f.net.Port(id), machine: machine}
 		cfg := Config{
 			ID: id, Storage: d, Transport: s.port, Machine: s.machine, Clock: f.clock, Repair: true, Admitted: d.admitted,
 			Rand: rand.New(rand.NewPCG(f.random.Uint64(), 0)), SnapshotBytes: 4000, Raft: raft.Config{RetainedBytes: 500},
@@ -246,6 +259,7 @@ func TestEachBootstrapHasItsOwnCluster(t *testing.T) {
 		f.down(1, 2, 3)
 		old := f.disks[1]
 		clear(f.disks)
+		f.beginHistory(old)
 		f.up(1, 2, 3)
 		f.propose(f.servers[1], "second")
 		f.settle("second")
