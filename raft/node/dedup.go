@@ -198,6 +198,52 @@ func (w *worker) maySession() (may, known bool) {
 // hasOnlyPlainCommands reports whether the committed log has commands, but no sessions.
 func (w *worker) hasOnlyPlainCommands() bool { return w.plainSeen && !w.sessionsSeen }
 
+// noteCommitted is called for each committed entry, before it is applied.
+func (w *worker) noteCommitted(e *raft.Entry) {
+	w.seenTerm = e.Term
+	server := raft.None
+	switch e.Kind {
+	case raft.EntryCommand:
+		w.plainSeen = true
+	case raft.EntrySession:
+		w.sessionsSeen = true
+		if opensSession(e.Data) {
+			w.n.answer(e, nil, true) // opening a session need not wait for the state machine
+		}
+		var stamp Stamp
+		if server, stamp, _ = cutStamp(e.Data); server == w.n.cfg.ID {
+			w.n.proposals.Committed(proposal.Stamp(stamp), e.Index)
+		}
+	}
+	if w.isOwn(e, server) {
+		w.ownQueued++
+	}
+}
+
+// noteUncommitted keeps a follower from sending again the commands that its leader has, but is slow to commit.
+func (w *worker) noteUncommitted(now time.Duration) {
+	n := w.n
+	if len(w.held) > 0 {
+		n.progressAt = now // backpressure keeps the newest entries from this server
+	}
+	if n.proposals.Idle() || now-w.scannedAt < proposal.RecheckInterval {
+		return
+	}
+	w.scannedAt = now
+	v := n.core.View()
+	if v.Role != raft.Follower {
+		return
+	}
+	for _, e := range n.core.Entries(v.CommitIndex+1, v.LastIndex) {
+		if e.Kind != raft.EntrySession || e.Term != v.Term {
+			continue
+		}
+		if server, stamp, _ := cutStamp(e.Data); server == n.cfg.ID {
+			n.proposals.Logged(now, proposal.Stamp(stamp))
+		}
+	}
+}
+
 // answerSessionClients answers the clients that wait for an applied EntrySession.
 func (w *worker) answerSessionClients(o *outcome) {
 	n := w.n

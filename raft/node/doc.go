@@ -21,6 +21,7 @@
 //	transfer.go    leadership transfer; placement.go moves leadership to a server with low latency
 //	latency.go     timeouts that follow the round-trip times; overload.go extends them on busy computers
 //	saving.go      saves in flight, and storage that hangs; slow_apply.go handles a state machine that lags
+//	shed.go        refusing commands that would miss their deadline
 //	recovery.go    evidence of lost data; report.go exchanges the storage reports, and package recovery reads them
 //	rivals.go      servers with another history, or with a member's id
 //	bootstrap.go   how an empty server finds its cluster, or bootstraps one

@@ -42,6 +42,9 @@ const (
 	// EventSlowApply: with Err set, the state machine has fallen behind at entry Index. If Peer is set, too, this
 	// leader transfers leadership to Peer for that reason. With a nil Err, it has caught up. See StartConcurrent.
 	EventSlowApply
+	// EventLoading replaces an EventSlowApply with Err set while the state machine makes progress with a snapshot of
+	// Size bytes up to Index or, if Size is 0, with the entries up to Index that were committed before it was ready.
+	EventLoading
 )
 
 // Event is something that happened. Only the fields of its kind are set. Entries and Message are

@@ -93,10 +93,12 @@ func (w *worker) queueEvicted() {
 	if len(w.outcomes) > 0 { // outcomes keep their entries in memory, so wait until the loop has collected the outcomes
 		w.n.inbox.wakeLoop()
 		w.wake.Wait()
+		w.calledAt.Store(int64(w.n.now()))
 		return
 	}
 	w.mu.Unlock()
 	entries, err := w.readEvicted()
+	w.calledAt.Store(int64(w.n.now()))
 	if err != nil {
 		// The leader's snapshot may have replaced the log. If so, the event loop sets w.restores before its round ends,
 		// so wait for that round.

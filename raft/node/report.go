@@ -127,7 +127,6 @@ func (n *Node) handleReport(now time.Duration, f *wire.Frame) {
 func (n *Node) takeReport(now time.Duration, from raft.ID, report *recovery.Report) {
 	r := &n.recovery
 	n.noteProtocol(from, report.Protocol)
-	n.applyWatch.noteReport(from, report.Applied)
 	if len(r.heard) >= recovery.MaxServers && r.heard[from] == nil {
 		clear(r.heard)
 	}

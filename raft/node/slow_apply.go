@@ -14,6 +14,8 @@ import (
 //
 // It transfers only to a voter whose storage report shows that it keeps up. So commands that are slow on every server
 // cause no election.
+//
+// A restore, and the replay of the log at a start, may take long although nothing is wrong. They get their own event.
 
 const (
 	// slowApply is how far a state machine may fall behind, and the time between two attempts to transfer leadership.
@@ -21,6 +23,8 @@ const (
 	slowApply = 3 * time.Second
 	// keepsUp is how far the next leader may seem to be behind. It allows for the age of its report.
 	keepsUp = 2 * time.Second
+	// stalledRestore is how long a restore may read nothing of its snapshot before it counts as hanging.
+	stalledRestore = time.Minute
 	// The commitIndex is sampled every sampleInterval, as long as fewer than maxSamples are unapplied.
 	sampleInterval = 250 * time.Millisecond
 	maxSamples     = 1024
@@ -42,16 +46,10 @@ type applyWatch struct {
 	slow      bool          // since is at least slowApply ago
 	index     uint64        // the next entry to apply when slow was set
 	next      time.Duration // the earliest next attempt to transfer
-	// reported has the last applied index of other servers, from their latest storage reports.
-	reported map[raft.ID]uint64
-}
-
-// noteReport records the last applied index that a server has reported.
-func (a *applyWatch) noteReport(from raft.ID, applied uint64) {
-	if a.reported == nil || len(a.reported) > 2*raft.MaxMembers {
-		a.reported = map[raft.ID]uint64{}
-	}
-	a.reported[from] = applied
+	// loading is set if slow is set because of a restore or a replay that makes progress. loadedAt is the last entry
+	// that was committed during the latest restore.
+	loading  bool
+	loadedAt uint64
 }
 
 // checkSlowApply checks whether the state machine is behind. It needs no timer, because the core's deadlines cause
@@ -67,12 +65,27 @@ func (w *worker) checkSlowApply(now time.Duration) {
 	if a.since = time.Duration(w.calledAt.Load()); len(a.unapplied) > 0 {
 		a.since = min(a.since, a.unapplied[0].at)
 	}
+	snapshot := w.restoring.Load()
+	hangs := time.Duration(w.calledAt.Load()) <= now-slowApply
+	if snapshot != nil {
+		a.loadedAt = n.observed.commit
+		hangs = time.Duration(w.readAt.Load()) <= now-stalledRestore
+	}
+	replayEnd := max(w.replayEnd, a.loadedAt)
+	loads := !hangs && (snapshot != nil || n.applied < replayEnd)
 	switch slow := a.since <= now-slowApply; {
-	case slow && !a.slow:
-		a.slow, a.index = true, n.applied+1
+	case slow && !a.slow && loads:
+		a.slow, a.loading, a.index = true, true, n.applied+1
+		if snapshot != nil {
+			n.emit(Event{Kind: EventLoading, Index: snapshot.Index, Size: int(snapshot.size)})
+		} else {
+			n.emit(Event{Kind: EventLoading, Index: replayEnd})
+		}
+	case slow && !a.slow, a.loading && hangs:
+		a.slow, a.loading, a.index = true, false, n.applied+1
 		n.emit(Event{Kind: EventSlowApply, Index: a.index, Err: errSlowApply})
 	case a.slow && a.since > now-keepsUp:
-		a.slow = false
+		a.slow, a.loading = false, false
 		n.emit(Event{Kind: EventSlowApply, Index: a.index})
 	case slow && len(a.unapplied) > 0 && now >= a.next && n.observed.role == raft.Leader:
 		w.transferToFaster(now)
@@ -90,9 +103,10 @@ func (w *worker) transferToFaster(now time.Duration) {
 	}
 	st, best := n.core.Status(), raft.None
 	for _, p := range st.Progress {
-		if st.Configuration.IsVoter(p.ID) && now-p.LastHeard < n.electionTimeout() && a.reported[p.ID] >= due &&
-			(best == raft.None || a.reported[p.ID] > a.reported[best]) {
-			best = p.ID
+		report := n.recovery.heard[p.ID]
+		mayLead := st.Configuration.IsVoter(p.ID) && now-p.LastHeard < n.electionTimeout()
+		if mayLead && report != nil && report.Applied >= due {
+			best, due = p.ID, report.Applied+1
 		}
 	}
 	if best != raft.None && n.core.Transfer(now, best) == nil {

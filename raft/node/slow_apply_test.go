@@ -1,6 +1,7 @@
 package node
 
 import (
+	"io"
 	"slices"
 	"strings"
 	"sync"
@@ -120,4 +121,68 @@ func TestApplyThatHangsEverywhereCausesNoElection(t *testing.T) {
 			t.Errorf("the events are %v", seen())
 		}
 	})
+}
+
+// slowReader is a Streamer that pauses after each block of a snapshot that it reads.
+type slowReader struct {
+	streamingMachine
+	pause time.Duration
+}
+
+func (m slowReader) RestoreStream(r io.Reader) error {
+	var data strings.Builder
+	for {
+		_, err := io.CopyN(&data, r, blockSize)
+		time.Sleep(m.pause)
+		if err != nil {
+			return m.Restore([]byte(data.String()))
+		}
+	}
+}
+
+func TestSlowStartIsReportedAsAHangOnlyWithoutProgress(t *testing.T) {
+	const restoring, replaying, hangs, done = "restoring ", "replaying ", "hangs ", "done "
+	for _, test := range []struct {
+		perBlock, perCommand time.Duration
+		want                 string
+	}{
+		{perBlock: stalledRestore / 2, want: restoring + done},
+		{perBlock: stalledRestore / 2, perCommand: time.Second, want: restoring + done},
+		{perBlock: 2 * stalledRestore, want: restoring + hangs + done},
+		{perCommand: time.Second, want: replaying + done},
+		{perCommand: 2 * slowApply, want: hangs + done},
+	} {
+		withWorkers(t, func(t *testing.T, c *workerCluster) {
+			c.form(1)
+			s, got := c.leader(), ""
+			c.mustProposeAll(s, strings.Repeat("x", blockSize), 3)
+			c.mustSnapshot(s)
+			c.mustProposeAll(s, "in the log", 10)
+			time.Sleep(2 * commitPause)
+			s.crash()
+			c.launch = func(cfg Config) (*Node, error) {
+				machine := &tunableMachine{list: cfg.Machine.(*list), delay: test.perCommand}
+				cfg.Machine = slowReader{streamingMachine{machine}, test.perBlock}
+				cfg.Observer = func(e Event) {
+					switch {
+					case e.Kind == EventLoading && e.Size > 0:
+						got += restoring
+					case e.Kind == EventLoading:
+						got += replaying
+					case e.Kind == EventSlowApply && e.Err != nil:
+						got += hangs
+					case e.Kind == EventSlowApply:
+						got += done
+					}
+				}
+				return StartConcurrent(cfg, c.stores[1])
+			}
+			c.start(1)
+			time.Sleep(4*test.perBlock + 10*test.perCommand + time.Second)
+			s.crash()
+			if got != test.want {
+				t.Errorf("%+v: the events are %q", test, got)
+			}
+		})
+	}
 }

@@ -23,6 +23,8 @@ type Status struct {
 	// ApplySilent is how far the state machine is behind after StartConcurrent: how long its current call has taken, or
 	// a committed entry has waited for it. It is 0 until that reaches 3 seconds.
 	ApplySilent time.Duration
+	// Refused counts the commands that have failed with ErrOverloaded at this server, after StartConcurrent.
+	Refused uint64
 	// RemoveAfter is the current value of Config.RemoveAfter.
 	RemoveAfter time.Duration
 	// Removals has the time at which this leader will remove each disconnected member.
@@ -47,7 +49,7 @@ func (n *Node) Status() Status {
 	defer n.mu.Unlock()
 	st := Status{Status: n.core.Status(), Cluster: n.cluster, Now: n.now(),
 		RemoveAfter: n.membership.policy.RemoveAfter, Removals: n.membership.due, Foreign: n.foreignServers()}
-	st.LastApplied, st.Outdated = n.applied, n.outdatedMembers()
+	st.LastApplied, st.Outdated, st.Refused = n.applied, n.outdatedMembers(), n.refused.Load()
 	st.SnapshotBytes, st.SnapshotErr = n.snapshots.size, n.snapshots.err
 	st.Recovery, st.Silent = n.recovery.RecoveryStatus, n.serversIn(recovery.Phase.Silent)
 	if n.applyWatch.slow {

@@ -14,7 +14,8 @@ import (
 // committed entries and collects their outcomes. Reads and the start of a snapshot run between two entries.
 //
 // A slow state machine causes backpressure. Up to maxOutstanding commands and reads wait at each server. A follower
-// with more than maxBacklog bytes to apply delays its acknowledgments, but still answers heartbeats.
+// with more than maxBacklog bytes to apply delays its acknowledgments, but still answers heartbeats. Commands
+// with a deadline are refused much earlier: see shed.go.
 
 const (
 	// maxBacklog is how many bytes of committed entries a follower queues before it applies backpressure.
@@ -43,7 +44,7 @@ func StartConcurrent(cfg Config, store SnapshotStore) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	w.n, w.acknowledged = n, n.saving.stored
+	w.n, w.acknowledged, w.replayEnd = n, n.saving.stored, n.core.View().CommitIndex
 	w.wake.L = &w.mu
 	w.calledAt.Store(int64(never))
 	w.client = NewClient(n, appendStamp(nil, cfg.ID, Stamp{}), sessionWindow)
@@ -67,6 +68,12 @@ type worker struct {
 	backlog  atomic.Int64 // bytes of entries that are queued
 	calledAt atomic.Int64 // when the current call of the state machine began, or never
 	evicted  uint64       // the last entry that was left in storage at the start, or 0: see evict.go
+	// replayEnd is the last entry that was known to be committed at the start.
+	replayEnd uint64
+	demand    demand
+	// restoring is the snapshot that the state machine is restoring, and readAt when it last read a part of it.
+	restoring atomic.Pointer[pendingRestore]
+	readAt    atomic.Int64
 
 	mu        sync.Mutex
 	wake      sync.Cond
@@ -75,7 +82,8 @@ type worker struct {
 	calls     []func(ReadResult, error)
 	outcomes  []outcome
 	busySince time.Duration // set to never while the worker is idle
-	err       error         // once set, the state machine gets no more calls
+	cost      applyCost
+	err       error // once set, the state machine gets no more calls
 
 	// Only the worker's goroutine uses these fields.
 	applier
@@ -87,6 +95,10 @@ type worker struct {
 	sessionsSeen bool           // the committed log has an EntrySession
 	plainSeen    bool           // the log has an EntryCommand, or a snapshot that may cover one
 	seenTerm     uint64         // the term of the last committed entry
+	committed    uint64         // the index of that entry
+	restoredTo   uint64         // the index of the last snapshot that was queued
+	ownQueued    int            // unapplied entries for which isOwn is true
+	scannedAt    time.Duration  // when noteUncommitted last looked at the log
 	held         []uint64       // saves that are durable, but held back from the core for backpressure
 	acknowledged raft.HardState // the HardState of the last save that was reported to the core
 	taking       bool           // a snapshot is being taken
@@ -119,19 +131,11 @@ func entrySize(e *raft.Entry) int { return appliedOverhead + len(e.Data) }
 func (w *worker) apply(entries []raft.Entry) {
 	bytes := 0
 	for i := range entries {
-		e := &entries[i]
-		bytes += entrySize(e)
-		w.seenTerm = e.Term
-		switch e.Kind {
-		case raft.EntryCommand:
-			w.plainSeen = true
-		case raft.EntrySession:
-			w.sessionsSeen = true
-			if opensSession(e.Data) {
-				w.n.answer(e, nil, true) // opening a session need not wait for the state machine
-			}
-		}
+		bytes += entrySize(&entries[i])
+		w.noteCommitted(&entries[i])
 	}
+	w.committed = entries[len(entries)-1].Index
+	w.publishDemand()
 	w.backlog.Add(int64(bytes))
 	w.mu.Lock()
 	w.queue = append(w.queue, entries)
@@ -155,7 +159,9 @@ func (w *worker) betweenEntries(f func(ReadResult, error)) {
 }
 
 func (w *worker) withMachine(done func(Result, error)) func(Result, error) {
+	w.demand.pending.Add(1)
 	return func(r Result, err error) {
+		w.finished(err)
 		if err != nil {
 			done(r, err)
 			return
@@ -172,6 +178,7 @@ func (w *worker) run() {
 	for w.err == nil {
 		if len(w.calls) == 0 && len(w.queue) == 0 && w.restores == nil {
 			w.busySince = never
+			w.cost.noteIdle()
 			w.calledAt.Store(int64(never))
 			w.wake.Wait()
 			w.busySince = w.n.now()
@@ -188,8 +195,12 @@ func (w *worker) run() {
 		for _, f := range calls {
 			f(w.at, nil)
 		}
+		began := time.Duration(w.calledAt.Load())
+		if len(calls) > 0 {
+			began = w.n.now()
+		}
 		if o.restored != nil {
-			o.err = w.load(o.restored, w.quit)
+			o.err = w.loadSnapshot(o.restored)
 		} else if o.entry != nil {
 			w.execute(&o)
 		}
@@ -198,6 +209,9 @@ func (w *worker) run() {
 		w.mu.Lock()
 		if o.restored == nil && o.entry == nil {
 			continue
+		}
+		if o.restored == nil {
+			w.cost.note(now - began)
 		}
 		if w.outcomes = append(w.outcomes, o); w.err == nil {
 			w.err = o.err
@@ -248,6 +262,7 @@ func (w *worker) collect(now time.Duration) {
 	if f := w.fetch; f != nil && n.core.View().CommitIndex >= f.index {
 		w.endFetch()
 	}
+	w.noteUncommitted(now)
 	w.checkSlowApply(now)
 	w.snapshotIfDue(now)
 	w.evict(now)
@@ -291,6 +306,9 @@ func (w *worker) takeOutcomes() (busySince time.Duration) {
 		default:
 			n.answer(o.entry, o.result, true)
 		}
+		if w.isOwn(o.entry, o.server) && o.entry.Index > w.restoredTo {
+			w.ownQueued--
+		}
 		n.applied, w.applied = o.entry.Index, append(w.applied, *o.entry)
 		n.snapshots.applied += entrySize(o.entry)
 		w.noteStep(o.entry.Index, entrySize(o.entry))
@@ -298,6 +316,7 @@ func (w *worker) takeOutcomes() (busySince time.Duration) {
 	emit()
 	if len(outcomes) > 0 { // a round without outcomes must not clear busy, which enables batching
 		n.busy = len(outcomes) > 1
+		w.publishDemand()
 	}
 	clear(outcomes)
 	w.spare = outcomes[:0]

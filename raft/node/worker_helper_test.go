@@ -73,6 +73,8 @@ type tunableMachine struct {
 	*list
 	delay time.Duration // added to every command
 	pause time.Duration // added to every snapshot
+	// restoreTime is added to every restore.
+	restoreTime time.Duration
 }
 
 func (m *tunableMachine) Apply(index uint64, command []byte) []byte {
@@ -91,6 +93,11 @@ func (m *tunableMachine) Apply(index uint64, command []byte) []byte {
 func (m *tunableMachine) Snapshot() []byte {
 	time.Sleep(m.pause)
 	return m.list.Snapshot()
+}
+
+func (m *tunableMachine) Restore(data []byte) error {
+	time.Sleep(m.restoreTime)
+	return m.list.Restore(data)
 }
 
 // streamingMachine is a tunableMachine that implements Streamer.
@@ -121,6 +128,8 @@ type workerCluster struct {
 	pause  time.Duration
 	delays map[raft.ID]time.Duration
 	old    map[raft.ID]bool // the servers that use Start instead
+
+	restoreTime time.Duration
 }
 
 // withWorkers runs a test in virtual time with a cluster that has no servers yet.
@@ -128,7 +137,7 @@ func withWorkers(t *testing.T, test func(t *testing.T, c *workerCluster)) {
 	withCluster(t, func(t *testing.T, plain *cluster) {
 		c := &workerCluster{cluster: plain, stores: map[raft.ID]*memorySnapshots{}}
 		c.launch = func(cfg Config) (*Node, error) {
-			machine := &tunableMachine{cfg.Machine.(*list), c.delays[cfg.ID], c.pause}
+			machine := &tunableMachine{cfg.Machine.(*list), c.delays[cfg.ID], c.pause, c.restoreTime}
 			if cfg.Machine = machine; c.stream {
 				cfg.Machine = streamingMachine{machine}
 			}

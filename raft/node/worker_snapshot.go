@@ -151,10 +151,37 @@ func (w *worker) restore(s *raft.Snapshot) {
 		return
 	}
 	w.seenTerm, w.plainSeen, w.sessionsSeen = s.Term, true, s.External || s.Index < w.evicted
+	w.committed, w.restoredTo, w.ownQueued = s.Index, s.Index, 0
+	w.publishDemand()
 	w.mu.Lock()
 	w.restores.close()
 	w.restores, w.queue = p, nil
 	w.backlog.Store(0)
 	w.mu.Unlock()
 	w.wake.Signal()
+}
+
+// loadSnapshot restores a snapshot on the worker's goroutine, and lets checkSlowApply see the progress.
+func (w *worker) loadSnapshot(p *pendingRestore) error {
+	if p.file != nil {
+		p.file = watchedFile{p.file, w}
+	}
+	w.readAt.Store(int64(w.n.now()))
+	w.restoring.Store(p)
+	defer func() {
+		w.calledAt.Store(int64(w.n.now())) // first, or the restore would look like a call that hangs
+		w.restoring.Store(nil)
+	}()
+	return w.load(p, w.quit)
+}
+
+// watchedFile is the file of a snapshot that is being restored.
+type watchedFile struct {
+	SnapshotFile
+	worker *worker
+}
+
+func (f watchedFile) ReadAt(b []byte, offset int64) (int, error) {
+	f.worker.readAt.Store(int64(f.worker.n.now()))
+	return f.SnapshotFile.ReadAt(b, offset)
 }

@@ -57,6 +57,12 @@ func (s *Server) logEvent(e node.Event) {
 		}
 	case node.EventSlowApply:
 		s.logSlowApply(e)
+	case node.EventLoading:
+		if e.Size > 0 {
+			s.log.Info("restoring a snapshot: commands and reads at this server wait", "index", e.Index, "bytes", e.Size)
+		} else {
+			s.log.Info("replaying the log: commands and reads at this server wait", "index", e.Index)
+		}
 	case node.EventExpired:
 		s.log.Warn("removing a server that was away for too long", "server", uint64(e.Peer))
 	case node.EventForeign:

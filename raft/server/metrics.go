@@ -34,6 +34,9 @@ func (s *Server) ServeMetrics(w http.ResponseWriter, _ *http.Request) {
 	write("tabraft_snapshot_index", "The last log entry in the latest snapshot.", st.SnapshotIndex)
 	write("tabraft_storage_silent_seconds", "How long the disk has not answered.", st.StorageSilent.Seconds())
 	write("tabraft_apply_silent_seconds", "How far the state machine is behind.", st.ApplySilent.Seconds())
+	fmt.Fprint(&out, "# HELP tabraft_refused_commands_total Commands that have failed with ErrOverloaded.\n",
+		"# TYPE tabraft_refused_commands_total counter\n")
+	fmt.Fprintln(&out, "tabraft_refused_commands_total", st.Refused)
 	snapshotMetrics(st, write)
 	write("tabraft_recovering", "1 while this server waits to bootstrap, or recovers from a loss of data.",
 		number(st.Recovery.Phase != node.PhaseNormal || st.LastIndex == 0))

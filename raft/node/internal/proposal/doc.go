@@ -9,8 +9,8 @@
 //
 // A server has at most maxUnacknowledged bytes of forwarded commands in flight, so that large commands do not delay
 // Raft's messages on the same connection. The leader replies in the order in which commands arrived. So a command was
-// lost if a later one has a reply, or if there is no reply at all for ResubmitAfter. A leader that is merely slow gets
-// no duplicates.
+// lost if a later one has a reply, or if there is no reply at all for ResubmitAfter. A command of a session is not
+// sent again while this server's log shows that the leader has it, so a leader that is merely slow gets no duplicates.
 //
 // A long queue of commands can take longer than Config.Timeout, for example on a slow disk. A command times out only if
 // none of this server's commands has had a result for that long. On a slow network the timeout is longer by a few round

@@ -33,6 +33,8 @@ type link struct {
 	// highest such number of an executed command that was sent only once. Links are ordered, so no transmission with a
 	// lower number is still in flight.
 	sends, passed uint64
+	// checked is the request number up to which Committed has looked for lost commands.
+	checked uint64
 }
 
 // scan is the progress of Submit through the pending commands. Between two checks of all commands, Submit looks only at

@@ -108,7 +108,7 @@ type attempts struct {
 	weight int           // the command's share of link.inFlight
 	// giveUp, if set, is when an AtMostOnce command stops waiting for a former leader's answer.
 	giveUp time.Duration
-	// executed is the command's log index, if the leader has replied without the result.
+	// executed is the command's log index, if it is known to be committed but its result is not known.
 	executed uint64
 }
 
