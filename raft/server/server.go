@@ -81,7 +81,7 @@ func startIn(cfg Config, env environment.Environment) (_ *Server, err error) {
 		return nil, err
 	}
 	records, snapshots := env.Disk(dir, files)
-	log, err := wal.Open(records)
+	log, err := openLog(records, cfg.Machine)
 	if err != nil {
 		return nil, err
 	}
@@ -120,6 +120,15 @@ func startIn(cfg Config, env environment.Environment) (_ *Server, err error) {
 		go s.changes.deliver(cfg.OnLeaderChange, s.Done())
 	}
 	return s, nil
+}
+
+// openLog reads a log, but only its end if the state machine is likely to have the rest.
+func openLog(records wal.Store, machine node.StateMachine) (*wal.Log, error) {
+	_, onDisk := machine.(node.DiskMachine)
+	if _, streams := machine.(node.Streamer); onDisk && streams {
+		return wal.OpenAtBookmark(records)
+	}
+	return wal.Open(records)
 }
 
 func listen(network environment.Network, cfg tlsnet.Config) (*tlsnet.Transport, error) {

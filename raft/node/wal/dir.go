@@ -21,9 +21,10 @@ type Dir struct {
 	lock         *dirLock
 	length       *os.File // see length.go
 	identity     identity
-	loaded       bool  // Load has succeeded
-	reserved     int64 // where the padding ends: see reserve.go
-	smallRecords int   // how many small records were appended: see reserveAfter
+	loaded       bool       // Load has succeeded
+	reserved     int64      // where the padding ends: see reserve.go
+	smallRecords int        // how many small records were appended: see reserveAfter
+	bookmarks    *bookmarks // nil unless the log was opened by OpenAtBookmark
 }
 
 // OpenDir opens a server's directory, and creates it if necessary. It fails with ErrLocked if the
@@ -71,6 +72,7 @@ func OpenDir(path string, logger node.Logger) (_ *Dir, err error) {
 
 // Close closes the files, and unlocks the directory.
 func (d *Dir) Close() error {
+	d.bookmarks.close()
 	if d.loaded {
 		d.loaded = false
 		_ = d.identity.renewMarker() // fails if the directory has been moved or deleted; the next Load tries again

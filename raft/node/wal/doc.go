@@ -26,7 +26,7 @@
 // when its header was written.
 //
 // A Dir's log may be followed by padding (reserve.go). Snapshots keeps external snapshots in files beside it. Only the
-// end of a long log has to be in memory (tail.go).
+// end of a long log has to be in memory (tail.go), or even to be read (bookmark.go).
 //
 // # Versions
 //

@@ -32,6 +32,8 @@ type Files struct {
 	header header // the log's header
 	size   int64  // where the next record goes
 	intact int64  // the end of the intact records at Load
+	// skipped is how many bytes of records Load leaves out: see bookmark.go.
+	skipped int64
 
 	// spareMu guards the spare file (the file without the log), and writes to the fields at and header: see prepare.go.
 	spareMu   sync.Mutex
@@ -70,7 +72,7 @@ func (s *Files) Load(f func(record []byte) error) error {
 		if err != nil {
 			return err
 		}
-		s.size, err = replay(log, &s.header, size, f)
+		s.size, err = replay(log, &s.header, headerSize+s.skipped, size, f)
 		if s.intact = s.size; err != nil {
 			return err
 		}

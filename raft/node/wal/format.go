@@ -112,11 +112,11 @@ func eachItem(payload []byte, f func(kind byte, item []byte) error) error {
 	return nil
 }
 
-// replay reads a log of size bytes, and calls f for every record. It returns the offset after the
+// replay reads a log of size bytes from an offset, and calls f for every record. It returns the offset after the
 // last intact record. Anything after this offset was being written when the server crashed.
-func replay(log io.ReaderAt, h *header, size int64, f func(payload []byte) error) (end int64, err error) {
+func replay(log io.ReaderAt, h *header, from, size int64, f func(payload []byte) error) (end int64, err error) {
 	salt := h.salt[:]
-	end = headerSize
+	end = from
 	in := bufio.NewReaderSize(io.NewSectionReader(log, end, size-end), int(min(size, 1<<20)))
 	for end < size {
 		payload, torn, err := readRecord(in, salt, end, size)

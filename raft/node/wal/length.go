@@ -127,6 +127,7 @@ func (d *Dir) Append(record []byte) error {
 	if err := d.Files.Append(record); err != nil {
 		return err
 	}
+	d.bookmarks.appended(d.Files)
 	return d.writeLength()
 }
 

@@ -96,23 +96,37 @@ var _ node.Storage = (*Log)(nil)
 
 // Open reads the stored records. The caller must close the store, after the log.
 func Open(store Store) (*Log, error) {
+	l := newLog(store)
+	if err := l.open(); err != nil {
+		return nil, err
+	}
+	return l, nil
+}
+
+func newLog(store Store) *Log {
 	l := &Log{store: store, written: make(chan struct{}), stored: &raft.Stored{}}
 	l.wake = sync.NewCond(&l.mu)
-	again, canReread := store.(rereader)
-	err := store.Load(func(record []byte) error {
-		if err := eachItem(record, l.replay); err != nil || !canReread {
+	return l
+}
+
+// open replays the records that the store loads, and starts the writer.
+func (l *Log) open() error {
+	again, canReread := l.store.(rereader)
+	err := l.store.Load(func(record []byte) error {
+		// Browsers have no Dir, so the linker can leave the eviction out of tab.wasm.
+		if err := eachItem(record, l.replay); err != nil || !canReread || runtime.GOOS == "js" {
 			return err
 		}
 		return l.eviction.step(l.stored, len(record))
 	})
 	if err != nil {
-		return nil, fmt.Errorf("wal: %w", err)
+		return fmt.Errorf("wal: %w", err)
 	}
 	if canReread {
 		l.eviction.records = again.reread()
 	}
 	go l.write()
-	return l, nil
+	return nil
 }
 
 func (l *Log) replay(kind byte, item []byte) error {

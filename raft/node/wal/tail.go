@@ -65,8 +65,13 @@ func (e *eviction) step(st *raft.Stored, recordSize int) error {
 		return nil
 	}
 	e.unchecked = 0
+	return e.evictAllBut(st, tailBytes)
+}
+
+// evictAllBut evicts the committed entries before a tail of the given number of bytes, if step allows it.
+func (e *eviction) evictAllBut(st *raft.Stored, tail int) error {
 	count := len(st.Entries)
-	for kept := 0; count > 0 && (kept < tailBytes || st.Entries[count-1].Index >= st.HardState.Commit); count-- {
+	for kept := 0; count > 0 && (kept < tail || st.Entries[count-1].Index >= st.HardState.Commit); count-- {
 		kept += entryOverhead + len(st.Entries[count-1].Data)
 	}
 	if count == 0 {
