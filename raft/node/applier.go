@@ -13,6 +13,7 @@ import (
 // applier is the replicated state: the state machine and the table of sessions. One goroutine uses it.
 type applier struct {
 	machine  StateMachine
+	disk     *database    // nil unless machine is a DiskMachine
 	sessions sessionTable // nil until the log has an EntrySession
 	at       ReadResult   // the last applied entry
 }
@@ -20,7 +21,8 @@ type applier struct {
 // Replay sets a state machine to the state at the end of a stopped server's log, and returns the position of the last
 // entry. Unlike a running server, it also applies the entries that are not known to be committed, because some of
 // them may have been acknowledged. It calls storage.Load, and saves nothing. If the log is empty, the
-// result is the latest snapshot in a store from wal.OpenReadOnly, whose term is unknown and given as 1.
+// result is the latest snapshot in a store from wal.OpenReadOnly, whose term is unknown and given as 1. A
+// DiskMachine must have a new database.
 func Replay(storage Storage, store SnapshotStore, machine StateMachine) (ReadResult, error) {
 	st, readEvicted, err := loadTail(storage)
 	if err != nil {
@@ -30,6 +32,9 @@ func Replay(storage Storage, store SnapshotStore, machine StateMachine) (ReadRes
 		st.Snapshot = survivingSnapshot(store)
 	}
 	a := applier{machine: machine}
+	if a.disk, err = scratchDatabase(machine); err != nil {
+		return ReadResult{}, err
+	}
 	if st.Snapshot != nil {
 		p, err := openSnapshot(store, st.Snapshot)
 		if err == nil {
@@ -55,36 +60,94 @@ func Replay(storage Storage, store SnapshotStore, machine StateMachine) (ReadRes
 }
 
 func (a *applier) executeAll(entries []raft.Entry) error {
+	var batch []outcome
 	for i := range entries {
-		o := outcome{entry: &entries[i]}
-		if a.execute(&o); o.err != nil {
-			return o.err
+		batch = append(batch, outcome{entry: &entries[i]})
+		if i+1 < len(entries) && len(batch) < maxBatch && continuesBatch(&entries[i], &entries[i+1]) {
+			continue
+		}
+		if err := a.execute(batch); err != nil {
+			return err
+		}
+		batch = batch[:0]
+	}
+	return nil
+}
+
+// continuesBatch reports whether an entry may follow another in a batch. An upgrade must not overtake commands.
+func continuesBatch(last, next *raft.Entry) bool {
+	return next.Index == last.Index+1 && next.Kind != raft.EntryUpgrade
+}
+
+// execute applies the entries of some outcomes, and stores the results in them.
+func (a *applier) execute(batch []outcome) error {
+	if a.disk != nil {
+		return a.executeOnDisk(batch)
+	}
+	for i := range batch {
+		o := &batch[i]
+		command, err := a.advance(o)
+		if err != nil {
+			return err
+		}
+		if o.hasResult {
+			o.result = a.machine.Apply(o.entry.Index, command)
 		}
 	}
 	return nil
 }
 
-// execute applies the entry of an outcome, and stores the result in that outcome.
-func (a *applier) execute(o *outcome) {
+// executeOnDisk applies a batch in one transaction. Even a batch without commands needs one, because a database that is
+// behind the next snapshot could not be resumed.
+func (a *applier) executeOnDisk(batch []outcome) error {
+	d := a.disk
+	if !d.trusted {
+		if err := d.replace(a, d.Reset); err != nil {
+			return fmt.Errorf("resetting the database: %w", err)
+		}
+	}
+	for i := range batch {
+		command, err := a.advance(&batch[i])
+		if err != nil {
+			return err
+		}
+		if batch[i].hasResult {
+			d.batch = append(d.batch, Command{batch[i].entry.Index, command})
+		}
+	}
+	results, err := d.commit(a, d.batch)
+	d.batch = emptied(d.batch)
+	if err != nil {
+		return err
+	}
+	for i := range batch {
+		if batch[i].hasResult {
+			batch[i].result, results = results[0], results[1:]
+		}
+	}
+	return nil
+}
+
+// advance does everything for the entry of an outcome, except applying its command. It sets hasResult if the caller
+// must do that.
+func (a *applier) advance(o *outcome) (command []byte, err error) {
 	e := o.entry
 	switch e.Kind {
 	case raft.EntryCommand:
-		o.result = a.machine.Apply(e.Index, e.Data)
+		command, o.hasResult = e.Data, true
 	case raft.EntryUpgrade:
-		o.err = upgrade(a.machine, e)
+		err = upgrade(a.machine, e)
 	case raft.EntrySession:
 		if a.sessions == nil {
 			a.sessions = sessionTable{}
 		}
-		var command []byte
-		if o.server, o.stamp, command = cutStamp(e.Data); o.stamp.Session == 0 {
-			break
-		}
-		if o.verdict = a.sessions.admit(o.server, o.stamp); o.verdict == executed {
-			o.result = a.machine.Apply(e.Index, command)
+		if o.server, o.stamp, command = cutStamp(e.Data); o.stamp.Session != 0 {
+			o.verdict = a.sessions.admit(o.server, o.stamp)
+			o.hasResult = o.verdict == executed
 		}
 	}
 	a.at = ReadResult{e.Index, e.Term}
+	return command, err
 }
 
 // pendingRestore is a snapshot that is queued for the state machine. Its file is kept open, so that pruning cannot
@@ -118,8 +181,15 @@ func openSnapshot(store SnapshotStore, s *raft.Snapshot) (_ *pendingRestore, err
 }
 
 // load sets the state machine to a snapshot. It gives up when quit is closed.
-func (a *applier) load(p *pendingRestore, quit <-chan struct{}) (err error) {
+func (a *applier) load(p *pendingRestore, quit <-chan struct{}) error {
 	defer p.close()
+	if a.disk != nil {
+		return a.disk.replace(a, func() error { return a.loadState(p, quit) })
+	}
+	return a.loadState(p, quit)
+}
+
+func (a *applier) loadState(p *pendingRestore, quit <-chan struct{}) (err error) {
 	a.at = ReadResult{p.Index, p.Term}
 	if p.External {
 		r := newBlockReader(p.file, p.ref, quit)

@@ -29,6 +29,7 @@
 //	executor.go    the interface to the state machine, which Start runs in the event loop
 //	worker.go      StartConcurrent: a goroutine for the state machine, exactly-once execution (dedup.go), and
 //	               snapshots in files (worker_snapshot.go, fetch.go); applier.go calls the state machine
+//	disk_machine.go  a state machine that keeps its state in a database; worker_disk.go runs it
 //
 // memory.go implements the interfaces in memory, so that a whole cluster runs inside one test, in the virtual time of
 // testing/synctest.

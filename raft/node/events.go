@@ -45,6 +45,8 @@ const (
 	// EventLoading replaces an EventSlowApply with Err set while the state machine makes progress with a snapshot of
 	// Size bytes up to Index or, if Size is 0, with the entries up to Index that were committed before it was ready.
 	EventLoading
+	// EventDatabase: at the start, a DiskMachine resumes after entry Index, or will be rebuilt for the reason Err.
+	EventDatabase
 )
 
 // Event is something that happened. Only the fields of its kind are set. Entries and Message are

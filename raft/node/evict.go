@@ -113,12 +113,17 @@ func (w *worker) queueEvicted() {
 		w.outcomes = append(w.outcomes, outcome{err: w.err})
 		w.n.inbox.wakeLoop()
 	default:
+		if entries[len(entries)-1].Index == w.evicted {
+			w.readEvicted = nil // frees the reader's memory
+		}
+		for len(entries) > 0 && entries[0].Index <= w.resumedAt {
+			entries = entries[1:]
+		}
 		for i := range entries {
 			w.backlog.Add(int64(entrySize(&entries[i])))
 		}
-		w.queue = slices.Insert(w.queue, 0, entries)
-		if entries[len(entries)-1].Index == w.evicted {
-			w.readEvicted = nil // frees the reader's memory
+		if len(entries) > 0 {
+			w.queue = slices.Insert(w.queue, 0, entries)
 		}
 	}
 }

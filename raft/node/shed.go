@@ -81,7 +81,7 @@ func (w *worker) isOwn(e *raft.Entry, server raft.ID) bool {
 // publishDemand is called by the event loop when entries were committed or applied.
 func (w *worker) publishDemand() {
 	w.demand.own.Store(int64(w.ownQueued))
-	w.demand.committed.Store(int64(w.committed) - int64(max(w.n.applied, w.restoredTo)))
+	w.demand.committed.Store(int64(w.committed) - int64(max(w.n.applied, w.restoredTo, w.resumedAt)))
 }
 
 // accept counts a command as pending, or returns the reason why it must not enter the log. A command with nothing ahead

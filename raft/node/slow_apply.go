@@ -56,11 +56,14 @@ type applyWatch struct {
 // rounds often enough.
 func (w *worker) checkSlowApply(now time.Duration) {
 	n, a := w.n, &w.n.applyWatch
+	if w.awaitsLeader() {
+		return
+	}
 	for len(a.unapplied) > 0 && a.unapplied[0].index <= n.applied {
 		a.unapplied = a.unapplied[1:]
 	}
-	if n.observed.commit > n.applied && now-a.sampledAt >= sampleInterval && len(a.unapplied) < maxSamples {
-		a.unapplied, a.sampledAt = append(a.unapplied, commitSample{n.observed.commit, now}), now
+	if w.queuedTo > n.applied && now-a.sampledAt >= sampleInterval && len(a.unapplied) < maxSamples {
+		a.unapplied, a.sampledAt = append(a.unapplied, commitSample{w.queuedTo, now}), now
 	}
 	if a.since = time.Duration(w.calledAt.Load()); len(a.unapplied) > 0 {
 		a.since = min(a.since, a.unapplied[0].at)

@@ -29,10 +29,12 @@ const (
 	maxSessionTable = 256 << 20
 )
 
-// SnapshotStore keeps the files of snapshots. Its methods are called concurrently. wal.Snapshots implements it.
+// SnapshotStore keeps the files of snapshots, and one small file for a DiskMachine. Its methods are called
+// concurrently. wal.Snapshots implements it.
 type SnapshotStore interface {
 	// Create calls write with a new file. If write returns a name, the file exists durably under that name when Create
-	// returns. After an error or an earlier crash, the file does not exist.
+	// returns. It replaces a file of that name atomically. After an error or an earlier crash, the new file does not
+	// exist.
 	Create(write func(io.Writer) (name string, err error)) error
 	// Open opens a file. Its error matches fs.ErrNotExist if there is none.
 	Open(name string) (SnapshotFile, error)

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -24,13 +25,14 @@ const (
 	reportInterval = 5 * time.Millisecond
 )
 
-// StartConcurrent is like Start, for a server in its own process. It adds three things:
+// StartConcurrent is like Start, for a server in its own process. It adds four things:
 //
 //   - Propose and ProposeFunc apply a command exactly once, with any state machine, and deliver results of any size.
 //   - The state machine has its own goroutine, so it may be slow. It still gets one call at a time. A leader whose
 //     state machine falls behind transfers leadership to a server that keeps up.
 //   - Snapshots are files in store. They are written and transferred while commands are committed, and the snapshots of
 //     a Streamer are never in memory as a whole.
+//   - A DiskMachine keeps its state across restarts.
 //
 // All servers of the cluster must be started this way. They learn from one another's storage reports
 // (Node.StorageReport) that this is so. Until then, commands are sent at most once and snapshots stay in the log.
@@ -38,9 +40,9 @@ func StartConcurrent(cfg Config, store SnapshotStore) (*Node, error) {
 	if size := cfg.Raft.SnapshotChunkBytes; size != 0 && size < referenceSize {
 		return nil, fmt.Errorf("SnapshotChunkBytes is %d, and must be at least %d", size, referenceSize)
 	}
-	w := &worker{store: store, applier: applier{machine: cfg.Machine},
+	w := &worker{store: store, applier: applier{machine: cfg.Machine}, sizer: batchSizer{limit: 1},
 		requests: make(chan blockRequest, maxBlockRequests), quit: make(chan struct{})}
-	n, err := newNode(cfg, func() (raft.Stored, error) { return w.loadLog(cfg.Storage) })
+	n, err := newNode(cfg, func() (raft.Stored, error) { return w.loadState(&cfg) })
 	if err != nil {
 		return nil, err
 	}
@@ -50,6 +52,9 @@ func StartConcurrent(cfg Config, store SnapshotStore) (*Node, error) {
 	w.client = NewClient(n, appendStamp(nil, cfg.ID, Stamp{}), sessionWindow)
 	w.client.kind, w.stamp = raft.EntrySession, stamper(cfg.ID)
 	n.executor, n.protocol = w, sessionProtocol
+	if w.disk != nil {
+		w.attachDatabase()
+	}
 	w.running.Go(w.run)
 	w.running.Go(w.serveBlocks)
 	go n.run()
@@ -70,6 +75,10 @@ type worker struct {
 	evicted  uint64       // the last entry that was left in storage at the start, or 0: see evict.go
 	// replayEnd is the last entry that was known to be committed at the start.
 	replayEnd uint64
+	// resumedAt is the last entry that a DiskMachine had at the start, if it was resumed. led, if set, is closed when
+	// the server first knows a leader.
+	resumedAt uint64
+	led       chan struct{}
 	demand    demand
 	// restoring is the snapshot that the state machine is restoring, and readAt when it last read a part of it.
 	restoring atomic.Pointer[pendingRestore]
@@ -87,6 +96,8 @@ type worker struct {
 
 	// Only the worker's goroutine uses these fields.
 	applier
+	batch       []outcome // reused buffer for the entries of one call
+	sizer       batchSizer
 	readEvicted func() ([]raft.Entry, error) // returns the next entries from storage, up to the index in evicted
 
 	// Only the event loop uses these fields.
@@ -96,6 +107,7 @@ type worker struct {
 	plainSeen    bool           // the log has an EntryCommand, or a snapshot that may cover one
 	seenTerm     uint64         // the term of the last committed entry
 	committed    uint64         // the index of that entry
+	queuedTo     uint64         // the last entry that was queued, or covered by a queued snapshot
 	restoredTo   uint64         // the index of the last snapshot that was queued
 	ownQueued    int            // unapplied entries for which isOwn is true
 	scannedAt    time.Duration  // when noteUncommitted last looked at the log
@@ -111,6 +123,9 @@ type worker struct {
 	stepBytes    int            // bytes applied since the last index in steps
 	fetch        *fetch         // the download of the leader's snapshot, if any
 	fetchAgain   time.Duration  // the earliest time to retry a failed download
+	// A DiskMachine gets this snapshot and these committed entries once they are durable.
+	unsavedSnapshot *pendingRestore
+	unsaved         [][]raft.Entry
 }
 
 // outcome is the result of applying an entry, or of restoring a snapshot.
@@ -120,6 +135,8 @@ type outcome struct {
 	server  raft.ID // the proposer of an EntrySession
 	stamp   Stamp
 	verdict verdict
+	// hasResult is set if the entry has a command for the state machine.
+	hasResult bool
 
 	restored *pendingRestore
 	err      error // if set, stops the server
@@ -127,15 +144,27 @@ type outcome struct {
 
 func entrySize(e *raft.Entry) int { return appliedOverhead + len(e.Data) }
 
-// apply queues committed entries.
+// apply takes committed entries.
 func (w *worker) apply(entries []raft.Entry) {
-	bytes := 0
 	for i := range entries {
-		bytes += entrySize(&entries[i])
 		w.noteCommitted(&entries[i])
 	}
 	w.committed = entries[len(entries)-1].Index
+	if w.disk != nil {
+		w.holdUntilDurable(entries)
+	} else {
+		w.enqueue(entries)
+	}
 	w.publishDemand()
+}
+
+// enqueue passes entries to the worker's goroutine.
+func (w *worker) enqueue(entries []raft.Entry) {
+	bytes := 0
+	for i := range entries {
+		bytes += entrySize(&entries[i])
+	}
+	w.queuedTo = entries[len(entries)-1].Index
 	w.backlog.Add(int64(bytes))
 	w.mu.Lock()
 	w.queue = append(w.queue, entries)
@@ -189,34 +218,9 @@ func (w *worker) run() {
 			w.queueEvicted()
 			continue
 		}
-		calls, o := w.calls, w.next()
-		w.calls = nil
-		w.mu.Unlock()
-		for _, f := range calls {
-			f(w.at, nil)
-		}
-		began := time.Duration(w.calledAt.Load())
-		if len(calls) > 0 {
-			began = w.n.now()
-		}
-		if o.restored != nil {
-			o.err = w.loadSnapshot(o.restored)
-		} else if o.entry != nil {
-			w.execute(&o)
-		}
-		now := w.n.now()
-		w.calledAt.Store(int64(now))
-		w.mu.Lock()
-		if o.restored == nil && o.entry == nil {
-			continue
-		}
-		if o.restored == nil {
-			w.cost.note(now - began)
-		}
-		if w.outcomes = append(w.outcomes, o); w.err == nil {
-			w.err = o.err
-		}
-		if len(w.queue) == 0 || now-reported >= reportInterval || o.err != nil {
+		now, hasOutcomes := w.work()
+		reportIsDue := len(w.queue) == 0 || now-reported >= reportInterval || w.err != nil
+		if hasOutcomes && reportIsDue {
 			reported = now
 			w.n.inbox.wakeLoop()
 		}
@@ -229,18 +233,68 @@ func (w *worker) run() {
 	}
 }
 
-// next takes the next snapshot or entry from the queue, if there is one. The caller holds mu.
-func (w *worker) next() (o outcome) {
-	if w.restores != nil {
-		o.restored, w.restores = w.restores, nil
-	} else if len(w.queue) > 0 {
-		o.entry = &w.queue[0][0]
-		w.backlog.Add(-int64(entrySize(o.entry)))
+// work makes the waiting calls, and then restores a snapshot or applies a batch, if there is one. The caller holds mu,
+// which work releases meanwhile.
+func (w *worker) work() (now time.Duration, hasOutcomes bool) {
+	calls, snapshot := w.calls, w.restores
+	w.calls, w.restores = nil, nil
+	if snapshot == nil {
+		w.takeBatch()
+	}
+	w.mu.Unlock()
+	for _, f := range calls {
+		f(w.at, nil)
+	}
+	var err error
+	if hasOutcomes = snapshot != nil || len(w.batch) > 0; hasOutcomes {
+		err = w.awaitLeader()
+	}
+	began := time.Duration(w.calledAt.Load())
+	if len(calls) > 0 {
+		began = w.n.now()
+	}
+	switch {
+	case err != nil:
+		snapshot.close()
+	case snapshot != nil:
+		err = w.loadSnapshot(snapshot)
+	case len(w.batch) > 0:
+		err = w.execute(w.batch)
+	}
+	now = w.n.now()
+	w.calledAt.Store(int64(now))
+	w.mu.Lock()
+	switch {
+	case err != nil:
+		w.outcomes, w.err = append(w.outcomes, outcome{err: err}), cmp.Or(w.err, err)
+	case snapshot != nil:
+		w.outcomes = append(w.outcomes, outcome{restored: snapshot})
+	case len(w.batch) > 0:
+		w.outcomes = append(w.outcomes, w.batch...)
+		cost := now - began
+		if w.disk != nil {
+			cost = w.sizer.note(len(w.batch), cost)
+		}
+		w.cost.note(cost)
+	}
+	w.batch = emptied(w.batch)
+	return now, hasOutcomes
+}
+
+// takeBatch moves entries from the queue to batch: one, or several for a DiskMachine. The caller holds mu.
+func (w *worker) takeBatch() {
+	for bytes := 0; len(w.queue) > 0 && len(w.batch) < w.sizer.limit && bytes < maxBatchBytes; {
+		e := &w.queue[0][0]
+		if len(w.batch) > 0 && !continuesBatch(w.batch[len(w.batch)-1].entry, e) {
+			return
+		}
+		w.batch = append(w.batch, outcome{entry: e})
+		bytes += entrySize(e)
+		w.backlog.Add(-int64(entrySize(e)))
 		if w.queue[0] = w.queue[0][1:]; len(w.queue[0]) == 0 {
 			w.queue[0], w.queue = nil, w.queue[1:]
 		}
 	}
-	return o
 }
 
 // collect handles the worker's outcomes in a round of the event loop.
@@ -261,6 +315,9 @@ func (w *worker) collect(now time.Duration) {
 	}
 	if f := w.fetch; f != nil && n.core.View().CommitIndex >= f.index {
 		w.endFetch()
+	}
+	if w.disk != nil {
+		w.tendDatabase()
 	}
 	w.noteUncommitted(now)
 	w.checkSlowApply(now)
@@ -337,6 +394,9 @@ func (w *worker) holdSave(seq uint64) bool {
 		return true
 	}
 	w.acknowledged = w.n.saving.stored
+	if len(w.unsaved) > 0 || w.unsavedSnapshot != nil {
+		w.n.inbox.wakeLoop() // the next round releases them
+	}
 	return false
 }
 
@@ -353,6 +413,7 @@ func (w *worker) stop() {
 	w.endFetch()
 	w.running.Wait()
 	w.restores.close()
+	w.unsavedSnapshot.close()
 	w.n.mu.Lock()
 	defer w.n.mu.Unlock()
 	w.takeOutcomes()

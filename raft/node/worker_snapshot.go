@@ -143,7 +143,7 @@ func (w *worker) prune() {
 	})
 }
 
-// restore queues a snapshot for the state machine, and discards the entries that are still queued.
+// restore takes a snapshot for the state machine, from storage or from the leader.
 func (w *worker) restore(s *raft.Snapshot) {
 	p, err := openSnapshot(w.store, s)
 	if err != nil {
@@ -153,6 +153,21 @@ func (w *worker) restore(s *raft.Snapshot) {
 	w.seenTerm, w.plainSeen, w.sessionsSeen = s.Term, true, s.External || s.Index < w.evicted
 	w.committed, w.restoredTo, w.ownQueued = s.Index, s.Index, 0
 	w.publishDemand()
+	switch {
+	case w.disk == nil:
+		w.enqueueSnapshot(p)
+	case s.Index <= w.resumedAt:
+		w.skipSnapshot(p)
+	default:
+		w.unsavedSnapshot.close()
+		w.unsavedSnapshot, w.unsaved = p, nil
+		w.releaseDurable()
+	}
+}
+
+// enqueueSnapshot passes a snapshot to the worker's goroutine, in place of everything that is queued.
+func (w *worker) enqueueSnapshot(p *pendingRestore) {
+	w.queuedTo = p.Index
 	w.mu.Lock()
 	w.restores.close()
 	w.restores, w.queue = p, nil

@@ -52,8 +52,8 @@ func (s *Server) Backup(w io.Writer) error {
 }
 
 // BackupDir writes a backup from the directory of a stopped server, for a cluster that has lost its quorum. It rebuilds
-// the state in machine, which must be new, and returns the position of the log's last entry. Of several directories,
-// the one with the highest Term, and then the highest Index, is the most complete.
+// the state in machine, which must be new, also in its database, and returns the position of the log's last entry. Of
+// several directories, the one with the highest Term, and then the highest Index, is the most complete.
 //
 // Unlike Backup, the result is not linearizable. It lacks the acknowledged commands that had not reached this server,
 // and may have commands that were never committed. If the log was emptied, the backup has the latest snapshot.

@@ -8,10 +8,10 @@
 //
 // Propose and View are linearizable. A command is acknowledged only after a majority has fsynced it, and is applied
 // exactly once, even across a failover. The state machine may be slow, and its state may have any size if it is a
-// node.Streamer.
+// node.Streamer. A node.DiskMachine keeps its state in a database.
 //
-// The program in the folder example is a small but complete name registry. The Go guide in www/docs explains how to
-// run it, and what to do when a disk or a computer is lost.
+// The program in the folder example is a small but complete name registry, and example/tickets uses a database. The Go
+// guide in www/docs explains how to run them, and what to do when a disk or a computer is lost.
 //
 // Read config.go and server.go first, then bootstrap.go (how a server finds its cluster), tls.go and backup.go.
 package server

@@ -63,6 +63,13 @@ func (s *Server) logEvent(e node.Event) {
 		} else {
 			s.log.Info("replaying the log: commands and reads at this server wait", "index", e.Index)
 		}
+	case node.EventDatabase:
+		if e.Err == nil {
+			s.log.Info("resuming with the database", "index", e.Index)
+		} else {
+			s.log.Warn("the database will be rebuilt from the log, once a leader is known if it may have other writes",
+				"reason", e.Err)
+		}
 	case node.EventExpired:
 		s.log.Warn("removing a server that was away for too long", "server", uint64(e.Peer))
 	case node.EventForeign:

@@ -1,6 +1,7 @@
 package main
 
 // scripted.go: the mutants of recovery, identity and histories, each under the test that fails every time with it.
+// scripted_disk.go has those of a state machine on disk.
 
 // patch has the fields of a mutant of the same names.
 type patch struct{ name, file, old, new string }
@@ -19,10 +20,13 @@ const (
 	serverStart  = "server/bootstrap.go"
 )
 
-var scriptedMutants = []struct {
+// script is a test with the mutants that it kills.
+type script struct {
 	test    string
 	patches []patch
-}{
+}
+
+var scriptedMutants = []script{
 	{"lineage.TestEveryMeetingOfServers", []patch{
 		{"a successor yields to its predecessor", meet, "case m.Own.Succeeds(m.Other):", "case false:"},
 		{"a quorum's places do not count", meet, " m.HoldsQuorum,", ""},

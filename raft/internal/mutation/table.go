@@ -1,5 +1,7 @@
 package main
 
+import "slices"
+
 // mutant is a patch that removes one guard, or breaks one rule. The text old must occur exactly once in
 // file, and is replaced by the text new.
 type mutant struct {
@@ -47,7 +49,7 @@ func mutants() []mutant {
 			all = append(all, m)
 		}
 	}
-	for _, group := range scriptedMutants {
+	for _, group := range slices.Concat(scriptedMutants, diskMutants) {
 		for _, p := range group.patches {
 			all = append(all, mutant{name: p.name, rule: group.test, test: group.test, file: p.file, old: p.old, new: p.new})
 		}

@@ -27,14 +27,15 @@ const tick = 100 * time.Millisecond
 type cluster struct {
 	t *testing.T
 	profile
-	random  *rand.Rand
-	clients *rand.Rand // separate, so that one more request does not change all later faults
-	root    string     // parent of the servers' directories
-	dirs    int
-	clock   *node.SystemClock
-	network *network
-	checker *checker
-	configs configurations
+	random    *rand.Rand
+	clients   *rand.Rand // separate, so that one more request does not change all later faults
+	databases databases
+	root      string // parent of the servers' directories
+	dirs      int
+	clock     *node.SystemClock
+	network   *network
+	checker   *checker
+	configs   configurations
 	// servers has the machines of the history main, sorted by ID. others has machines outside it that may be running,
 	// and retired has removed ones that are switched off.
 	servers, others, retired []*host
@@ -156,7 +157,7 @@ func (c *cluster) reap() {
 		if s.incarnation == nil {
 			continue
 		}
-		err, full := s.Err(), s.disk.full.Load()
+		inc, err, full := s.incarnation, s.Err(), s.disk.full.Load()
 		if err == nil && c.room && s.Status().Recovery.Reason == node.ErrSuperseded.Error() {
 			err = node.ErrSuperseded // it keeps running, so that its user can choose
 		}
@@ -171,6 +172,8 @@ func (c *cluster) reap() {
 		}
 		c.note("%d stops: %v", s.id, err)
 		switch c.crash(s, false); {
+		case isForeignDatabase(err):
+			c.replaceForeignDatabase(s, inc)
 		case slices.Contains(c.others, s):
 			s.halted = err
 		case full && errors.Is(err, errDiskFull):

@@ -100,10 +100,17 @@ type snapshots struct {
 }
 
 func (s snapshots) Create(write func(io.Writer) (string, error)) error {
-	if s.disk.full.Load() || s.disk.nearlyFull.Load() {
+	if s.disk.full.Load() {
 		return errDiskFull
 	}
-	return s.Snapshots.Create(write)
+	return s.Snapshots.Create(func(w io.Writer) (string, error) {
+		nearlyFull := s.disk.nearlyFull.Load()
+		name, err := write(w)
+		if nearlyFull && strings.HasPrefix(name, "snapshot-") {
+			return "", errDiskFull
+		}
+		return name, err
+	})
 }
 
 func (d *disk) Load(f func(record []byte) error) error {

@@ -14,6 +14,7 @@
 //	checker_test.go     the clients: no lost write, no stale read
 //	cluster_test.go     virtual time; host_test.go starts and stops a server
 //	disk_test.go        power cuts and full disks; network_test.go and machine_test.go are the other parts
+//	database_test.go    a state machine on a disk that loses unflushed writes, and databases that get mixed up
 //
 // A seed does not repeat its run, because it does not fix the order of goroutines. So the search only finds faults, and
 // a script keeps each one fixed.

@@ -31,7 +31,8 @@ type host struct {
 	address      address
 	*incarnation // nil while it is down
 	dir          string
-	list         []string // Config.Servers
+	database     *database // outside dir, so it stays when the directory is lost or replaced
+	list         []string  // Config.Servers
 	join         bool
 	majority     bool   // Config.BootstrapWithMajority, for the next start only
 	restore      string // Config.Restore
@@ -58,9 +59,10 @@ type incarnation struct {
 	machine  *machine
 	ledger   *ledger
 	// seen and acked are as in ledger, for the clients of this incarnation.
-	seen   int
-	acked  uint32
-	intact bool // it has the history of the last fault-free period
+	seen     int
+	acked    uint32
+	majority bool // it was started with Config.BootstrapWithMajority
+	intact   bool // it has the history of the last fault-free period
 }
 
 // listOf returns the Config.Servers that names the given machines. Of two with one id, it names the later.
@@ -86,19 +88,23 @@ func (c *cluster) start(s *host) {
 		s.list = listOf(c.servers...)
 	}
 	inc := &incarnation{
-		id: s.id, ledger: s.belongs, intact: s.settled && !s.damaged,
+		id: s.id, ledger: s.belongs, intact: s.settled && !s.damaged, majority: s.majority,
 		endpoint: c.network.listen(s.address, c.between(time.Millisecond, c.latency)),
 		disk: &disk{path: s.dir, latency: c.between(time.Millisecond, c.diskLatency), random: c.newRand(),
 			off: make(chan struct{})},
 	}
 	inc.machine = &machine{observe: func(h history) { c.checker.observe(inc, h) }}
+	machine := c.stateMachine(inc.machine)
+	if c.onDisk {
+		machine = c.openDatabase(s, inc)
+	}
 	s.log = &logger{cluster: c, id: s.id}
 	started := make(chan struct{})
 	defer close(started)
 	var err error
 	inc.Server, err = startServer(server.Config{
 		ID: uint64(s.id), Servers: s.list, Dir: s.dir, Join: s.join, Restore: s.restore,
-		BootstrapWithMajority: s.majority, AssumeRollback: c.assumeRollback, Machine: c.stateMachine(inc.machine),
+		BootstrapWithMajority: s.majority, AssumeRollback: c.assumeRollback, Machine: machine,
 		TLS: unusedTLS, Logger: s.log, HeartbeatInterval: 150 * time.Millisecond,
 	}, environment.Environment{Disk: inc.disk.wrap, Clock: c.clock, Network: inc.endpoint,
 		Tune: func(cfg *node.Config) { c.tune(cfg, inc, started) }})
@@ -110,6 +116,9 @@ func (c *cluster) start(s *host) {
 		inc.endpoint.crash(false)
 		s.join = s.join || strings.Contains(err.Error(), "with Join")
 		c.wipe(s)
+	case isForeignDatabase(err):
+		inc.endpoint.crash(false)
+		c.replaceForeignDatabase(s, inc)
 	default:
 		c.fail("failed start: %v", err)
 	}
@@ -158,6 +167,9 @@ func (c *cluster) crash(s *host, powerCut bool) {
 	close(inc.disk.off)
 	inc.machine.resume()
 	_ = inc.Close() // Close fails if a write was interrupted
+	if c.onDisk {
+		c.closeDatabase(s, powerCut)
+	}
 	if inc.disk.blown.Load() {
 		inc.disk.remains.writeTo(c.t, s.dir)
 		s.staleLength = true
@@ -165,7 +177,11 @@ func (c *cluster) crash(s *host, powerCut bool) {
 }
 
 func (s *host) noteDurable() {
-	if h, st := s.machine.history(), s.Status(); st.DurableIndex >= st.CommitIndex && h.extends(s.durable) {
+	h, st := s.machine.history(), s.Status()
+	if s.database != nil && st.LastApplied == 0 {
+		return // the server has not accepted its database
+	}
+	if st.DurableIndex >= st.CommitIndex && h.extends(s.durable) {
 		s.durable = h
 	}
 }

@@ -73,12 +73,15 @@ func (m *machine) Snapshot() (data []byte) {
 }
 
 func (m *machine) Restore(data []byte) error {
-	var h history
+	m.set(decodeHistory(data))
+	return nil
+}
+
+func decodeHistory(data []byte) (h history) {
 	for number := range slices.Chunk(data, 4) {
 		h = append(h, binary.BigEndian.Uint32(number))
 	}
-	m.set(h)
-	return nil
+	return h
 }
 
 // streamer is a machine that is a node.Streamer.

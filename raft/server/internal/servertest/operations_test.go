@@ -445,6 +445,7 @@ func (c *cluster) emptySoleLog(files ...string) {
 	for _, name := range files {
 		must.Succeed(c.t, os.Truncate(filepath.Join(s.dir, name), 0))
 	}
+	s.damaged = true
 	for range 2 {
 		c.start(s)
 		if c.commits(2*time.Second) || !s.says(adviceRestore) {

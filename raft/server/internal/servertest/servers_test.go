@@ -22,6 +22,7 @@ import (
 var (
 	seedsFlag = flag.Uint64("seeds", 40, "how many seeds to run")
 	firstFlag = flag.Uint64("first", 1, "the first seed")
+	diskFlag  = flag.Bool("disk", false, "give the servers a database with every seed, not just with every third")
 	logsFlag  = flag.Bool("logs", false, "print the servers' logs among the events")
 )
 
@@ -40,6 +41,7 @@ type profile struct {
 	staleLists     bool
 	assumeRollback bool
 	streams        bool // the state machine is a node.Streamer
+	onDisk         bool // the state machine is a node.DiskMachine
 
 	snapshotBytes, appendBytes int
 	latency, diskLatency       time.Duration // maximum latency of a connection and of a disk
@@ -89,6 +91,7 @@ func runSeeds(t *testing.T, first, count uint64, schedule func(*cluster)) {
 					clients: rand.New(rand.NewPCG(first+i, 1)),
 				}
 				c.chooseProfile()
+				c.onDisk, c.databases.random = (first+i)%3 == 0 || *diskFlag, rand.New(rand.NewPCG(first+i, 2))
 				defer c.close()
 				schedule(c)
 				for g, was := range c.used {

@@ -1,0 +1,167 @@
+package node
+
+import (
+	"slices"
+	"time"
+
+	"tabraft/raft"
+)
+
+// worker_disk.go: what a worker does differently for a DiskMachine. It resumes at the database's checkpoint, holds back
+// entries until they are durable, and forms batches. disk_machine.go has the reasons.
+
+const (
+	// A batch has at most maxBatch entries, and ends with the entry that exceeds maxBatchBytes.
+	maxBatch      = 1024
+	maxBatchBytes = 4 << 20
+	// A batch should take no longer than batchTime, or than overheadFactor batches of one command if that is more,
+	// because reads and results wait for its end.
+	batchTime      = 50 * time.Millisecond
+	overheadFactor = 4
+)
+
+// loadState loads the stored state, and opens the database of a DiskMachine.
+func (w *worker) loadState(cfg *Config) (raft.Stored, error) {
+	st, err := w.loadLog(cfg.Storage)
+	m, onDisk := cfg.Machine.(DiskMachine)
+	if err != nil || !onDisk {
+		return st, err
+	}
+	if w.disk, err = openDatabase(m, w.store, cfg.Cluster, &st); err != nil {
+		return st, err
+	}
+	if w.disk.trusted {
+		w.at, w.sessions, w.resumedAt = w.disk.found.at, w.disk.found.sessions, w.disk.found.at.Index
+		// Only committed entries are applied, but the stored commitIndex may be older than the checkpoint.
+		st.HardState.Commit = max(st.HardState.Commit, w.resumedAt)
+	}
+	return st, nil
+}
+
+// attachDatabase completes the start of a node with a DiskMachine, before its event loop runs.
+func (w *worker) attachDatabase() {
+	n, d := w.n, w.disk
+	admitted := n.cfg.Admitted
+	n.cfg.Admitted = func(cluster uint64) error {
+		if err := d.enter(cluster); err != nil || admitted == nil {
+			return err
+		}
+		return admitted(cluster)
+	}
+	if d.mayBeLastCopy() {
+		w.led = make(chan struct{})
+	}
+	if d.trusted && d.found.snapshotIndex == n.core.SnapshotIndex() {
+		d.snapshotIndex.Store(d.found.snapshotIndex)
+		d.logBytes.Store(d.found.logBytes)
+	}
+	if n.core.SnapshotIndex() == 0 { // otherwise skipSnapshot does this, when it knows the size of the snapshot
+		n.snapshots.applied = int(d.logBytes.Load())
+	}
+	isNew := d.distrust == errNoCheckpoint && n.core.View().LastIndex == 0
+	if !isNew {
+		n.emit(Event{Kind: EventDatabase, Index: w.resumedAt, Err: d.distrust})
+	}
+}
+
+// skipSnapshot does the bookkeeping for the stored snapshot, which the database already has.
+func (w *worker) skipSnapshot(p *pendingRestore) {
+	p.close()
+	n, s := w.n, &w.n.snapshots
+	n.applied, s.index, s.size = p.Index, p.Index, int(p.size)
+	n.planSnapshot(s.size)
+	s.applied = int(w.disk.logBytes.Load())
+}
+
+// holdUntilDurable takes committed entries, and skips those that the database already has.
+func (w *worker) holdUntilDurable(entries []raft.Entry) {
+	for len(entries) > 0 && entries[0].Index <= w.resumedAt {
+		w.n.applied = entries[0].Index
+		w.noteStep(entries[0].Index, entrySize(&entries[0]))
+		entries = entries[1:]
+	}
+	if len(entries) > 0 {
+		w.unsaved = append(w.unsaved, entries)
+	}
+	w.releaseDurable()
+}
+
+// releaseDurable queues the snapshot and the committed entries that this server's own log has stored.
+func (w *worker) releaseDurable() {
+	if p := w.unsavedSnapshot; p != nil {
+		if p.Index > w.n.snapshots.durable {
+			return
+		}
+		w.unsavedSnapshot = nil
+		w.enqueueSnapshot(p)
+	}
+	if len(w.unsaved) == 0 {
+		return
+	}
+	durable := w.n.core.Status().DurableIndex
+	for len(w.unsaved) > 0 && w.unsaved[0][0].Index <= durable {
+		entries := w.unsaved[0]
+		count := min(uint64(len(entries)), durable-entries[0].Index+1)
+		w.enqueue(entries[:count])
+		if w.unsaved[0] = entries[count:]; len(w.unsaved[0]) == 0 {
+			w.unsaved = slices.Delete(w.unsaved, 0, 1)
+		}
+	}
+}
+
+// tendDatabase is called in each round of the event loop.
+func (w *worker) tendDatabase() {
+	n := w.n
+	w.releaseDurable()
+	if n.applied > 0 { // otherwise snapshots does not know the stored snapshot yet
+		w.disk.logBytes.Store(uint64(n.snapshots.applied))
+		w.disk.snapshotIndex.Store(n.snapshots.index)
+	}
+	if w.awaitsLeader() && n.core.View().Leader != raft.None {
+		w.calledAt.Store(int64(never)) // the wait was no call of the state machine
+		close(w.led)
+	}
+}
+
+// awaitsLeader reports whether the database must not be replaced yet.
+func (w *worker) awaitsLeader() bool { return w.led != nil && !isClosed(w.led) }
+
+// awaitLeader waits on the worker's goroutine until the database may be replaced.
+func (w *worker) awaitLeader() error {
+	if !w.awaitsLeader() {
+		return nil
+	}
+	select {
+	case <-w.led:
+		w.calledAt.Store(int64(w.n.now()))
+		return nil
+	case <-w.quit:
+		return ErrStopped
+	}
+}
+
+// batchSizer limits the entries of a batch, so that batches are large if a transaction is expensive, and small if its
+// commands are.
+type batchSizer struct {
+	limit int
+	// single has the durations of the last two batches of one entry. The shorter one is the overhead of a transaction.
+	single [2]time.Duration
+}
+
+// note records the duration of a batch, and returns the cost per entry that a long backlog would have at least.
+func (s *batchSizer) note(entries int, took time.Duration) time.Duration {
+	if entries == 1 {
+		s.single = [2]time.Duration{took, s.single[0]}
+	}
+	target := max(batchTime, overheadFactor*min(s.single[0], s.single[1]))
+	fitting := int(min(time.Duration(entries)*target/max(took, 1), maxBatch))
+	if took > target {
+		s.limit = max(1, min(fitting, entries/2))
+	} else {
+		s.limit = max(s.limit, fitting)
+	}
+	if took < target*3/4 {
+		return took / maxBatch // a larger batch may take no longer
+	}
+	return took / time.Duration(entries)
+}
