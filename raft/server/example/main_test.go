@@ -35,10 +35,13 @@ type cluster struct {
 	dir   string
 	hosts []string
 	runs  map[int]*exec.Cmd
+	// program is the executable of the servers, and log gets their messages.
+	program string
+	log     io.Writer
 }
 
 func newCluster(t *testing.T, size int) *cluster {
-	c := &cluster{t: t, dir: t.TempDir(), runs: map[int]*exec.Cmd{}}
+	c := &cluster{t: t, dir: t.TempDir(), runs: map[int]*exec.Cmd{}, program: os.Args[0], log: t.Output()}
 	for i := range size {
 		host := fmt.Sprintf("127.%d.%d.%d", 1+rand.N(254), rand.N(256), 1+i) // addresses that no other test uses
 		if runtime.GOOS != "linux" {
@@ -72,8 +75,8 @@ func (c *cluster) start(id, known int, flags ...string) {
 		servers = append(servers, fmt.Sprintf("%s:%d", host, 7001+i))
 	}
 	own := []string{"-id", fmt.Sprint(id), "-servers", strings.Join(servers, ","), "-http", c.client(id)}
-	run := exec.Command(os.Args[0], append(own, flags...)...)
-	run.Dir, run.Env, run.Stderr = c.dir, append(os.Environ(), "EXAMPLE=1"), c.t.Output()
+	run := exec.Command(c.program, append(own, flags...)...)
+	run.Dir, run.Env, run.Stderr = c.dir, append(os.Environ(), "EXAMPLE=1"), c.log
 	must.Succeed(c.t, run.Start())
 	c.runs[id] = run
 }
