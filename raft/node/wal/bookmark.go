@@ -29,7 +29,7 @@ import (
 const (
 	bookmarkName = "bookmark"
 	// bookmarkStep is how many bytes are appended between two bookmarks. A bookmark stays tailBytes behind the end.
-	bookmarkStep = 4 << 20
+	bookmarkStep = 2 << 20
 	// maxBookmark bounds the file, in bytes. It is large only if many entries are uncommitted.
 	maxBookmark = 16 << 20
 )

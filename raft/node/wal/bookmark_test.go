@@ -95,7 +95,7 @@ func (l *bookmarkedLog) grow(records int, fill byte) {
 func (l *bookmarkedLog) mustOpen(skips bool) {
 	l.t.Helper()
 	must.Succeed(l.t, l.open())
-	if read := l.read.Load(); (read < tailBytes+2*bookmarkStep) != skips {
+	if read := l.read.Load(); (read < tailBytes+3*bookmarkStep) != skips {
 		l.t.Errorf("opening the log reads %d bytes", read)
 	}
 	got, err := l.Load()
