@@ -92,7 +92,7 @@ func (s *session) speedRows() [][]string {
 	}
 	for _, v := range s.speeds {
 		row := []string{v.name, v.rival, ratio.Of(v.ours, v.theirs).String()}
-		for _, base := range v.bases {
+		for _, base := range v.bases { // a case that other commits lack has none
 			row = append(row, ratio.Of(base, v.theirs).String(), ratio.Of(v.ours, base).String())
 		}
 		rows = append(rows, row)
@@ -104,7 +104,7 @@ func (s *session) speedRows() [][]string {
 // ratio.Ratio.Lower), or in which too few rounds succeeded to tell.
 func (s *session) regressions() (all []string) {
 	for _, v := range s.speeds {
-		for i, base := range s.bases {
+		for i, base := range s.bases[:len(v.bases)] {
 			switch r := ratio.Of(v.ours, v.bases[i]); {
 			case r.Rounds < ratio.MinRounds:
 				all = append(all, fmt.Sprintf("%s: only %d rounds can be compared with %s", v.name, r.Rounds, base))

@@ -35,6 +35,7 @@ type process struct {
 // zero Result.
 type processCluster struct {
 	program, dir string
+	database     bool // see replica.Config
 	addresses    []string
 	servers      []*process
 	leader       *process
@@ -42,8 +43,8 @@ type processCluster struct {
 }
 
 // startCluster starts three servers, and waits until one leads.
-func (s *session) startCluster(program string) *processCluster {
-	c := &processCluster{program: program}
+func (s *session) startCluster(program string, database bool) *processCluster {
+	c := &processCluster{program: program, database: database}
 	if c.dir, c.err = os.MkdirTemp(s.dir, "cluster-"); c.err == nil {
 		c.err = writeCertificate(c.dir)
 	}
@@ -87,7 +88,7 @@ func (c *processCluster) addAddress() {
 // launch starts a process, whose server waits for replica.Start.
 func (c *processCluster) launch(id int) *process {
 	p := &process{cluster: c, cmd: exec.Command(c.program), config: replica.Config{
-		ID: id, Servers: c.addresses, Dir: filepath.Join(c.dir, fmt.Sprint(id)),
+		ID: id, Servers: c.addresses, Dir: filepath.Join(c.dir, fmt.Sprint(id)), Database: c.database,
 		Certificate: filepath.Join(c.dir, "cert.pem"), Key: filepath.Join(c.dir, "key.pem"),
 	}}
 	p.cmd.Stderr = os.Stderr

@@ -33,7 +33,7 @@ func benchCommits(s *session) error {
 		}
 		programs, rows[0] = append(programs, program), append(rows[0], k.name)
 	}
-	rates, err := s.measureCommits(programs)
+	rates, err := s.measureCommits(programs, false)
 	if err != nil {
 		return err
 	}
@@ -41,19 +41,24 @@ func benchCommits(s *session) error {
 		name, rival := fmt.Sprint("server/commits/", inFlight[i]), len(of)-1
 		s.speeds = append(s.speeds,
 			speed{name: name, rival: theirServer.name, ours: of[0], bases: of[1:rival], theirs: of[rival]})
-		row := []string{name}
-		for _, rounds := range of {
-			all := slices.Sorted(slices.Values(rounds))
-			row = append(row, fmt.Sprintf("%.0f/s (%.0f to %.0f)", all[len(all)/2], all[0], all[len(all)-1]))
-		}
-		rows = append(rows, row)
+		rows = append(rows, rateRow(name, of))
 	}
 	table("Commits per second of 3 processes with TLS and fsync, 100 B, by commands in flight.", rows)
 	return nil
 }
 
+// rateRow returns the median and the range of each program's rounds, after the name of their case.
+func rateRow(name string, programs [][]float64) []string {
+	row := []string{name}
+	for _, rounds := range programs {
+		all := slices.Sorted(slices.Values(rounds))
+		row = append(row, fmt.Sprintf("%.0f/s (%.0f to %.0f)", all[len(all)/2], all[0], all[len(all)-1]))
+	}
+	return row
+}
+
 // measureCommits returns the commits per second, indexed by case, program and round.
-func (s *session) measureCommits(programs []string) (rates [][][]float64, err error) {
+func (s *session) measureCommits(programs []string, database bool) (rates [][][]float64, err error) {
 	rounds := serverRounds
 	if s.short {
 		rounds = shortServerRounds
@@ -63,7 +68,7 @@ func (s *session) measureCommits(programs []string) (rates [][][]float64, err er
 	}
 	var clusters []*processCluster
 	for _, program := range programs {
-		clusters = append(clusters, s.startCluster(program))
+		clusters = append(clusters, s.startCluster(program, database))
 	}
 	for round := range 1 + s.rounds(rounds) { // the first round is a warm-up
 		for i, clients := range inFlight {

@@ -8,12 +8,18 @@ import (
 )
 
 func TestProcessesEndWithTheSameState(t *testing.T) {
+	for _, k := range []contender{ourServer, ourDatabase} {
+		t.Run(k.program, func(t *testing.T) { checkProcesses(t, k) })
+	}
+}
+
+func checkProcesses(t *testing.T, k contender) {
 	s, err := newSession(options{})
 	must.Succeed(t, err)
 	defer s.close()
-	program, err := s.build(ourServer)
+	program, err := s.build(k)
 	must.Succeed(t, err)
-	c := s.startCluster(program)
+	c := s.startCluster(program, k.program == ourDatabase.program)
 	res := c.leader.request(replica.Request{Op: replica.Load, Clients: 2, Millis: 500})
 	c.settle()
 	must.Succeed(t, c.close())

@@ -22,9 +22,12 @@ require (
 	github.com/hashicorp/golang-lru v1.0.2 // indirect
 	github.com/mattn/go-colorable v0.1.12 // indirect
 	github.com/mattn/go-isatty v0.0.14 // indirect
-	go.etcd.io/bbolt v1.3.6 // indirect
+	go.etcd.io/bbolt v1.4.3 // indirect
 	golang.org/x/exp v0.0.0-20220827204233-334a2380cb91 // indirect
 	golang.org/x/sys v0.47.0 // indirect
+	tabraft/raft/bench/boltstate v0.0.0
 )
 
 replace tabraft/raft/bench/load => ../load
+
+replace tabraft/raft/bench/boltstate => ../boltstate

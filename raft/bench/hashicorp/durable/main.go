@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/raft"
 	wal "github.com/hashicorp/raft-wal"
 
+	"tabraft/raft/bench/boltstate"
 	"tabraft/raft/bench/load/replica"
 )
 
@@ -61,7 +62,15 @@ func open(cfg replica.Config, state *replica.State) (replica.Server, error) {
 	if err := raft.BootstrapCluster(settings, cache, log, snapshots, transport, members); err != nil {
 		return nil, err
 	}
-	r, err := raft.NewRaft(settings, machine{state}, cache, log, snapshots, transport)
+	var fsm raft.BatchingFSM = machine{state}
+	if cfg.Database {
+		db, err := boltstate.Open(cfg, state)
+		if err != nil {
+			return nil, err
+		}
+		fsm = databaseMachine{db}
+	}
+	r, err := raft.NewRaft(settings, fsm, cache, log, snapshots, transport)
 	return contender{r}, err
 }
 

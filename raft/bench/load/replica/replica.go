@@ -31,6 +31,8 @@ type Config struct {
 	ID                    int
 	Servers               []string
 	Dir, Certificate, Key string
+	// Database is set if the server is to keep its state in a database.
+	Database bool
 }
 
 // Op is the operation that a Request asks for.
@@ -40,6 +42,7 @@ const (
 	Start  Op = "start"  // start the server of Config
 	Status Op = "status" // only report the server's state
 	Load   Op = "load"   // Clients propose commands of 100 bytes for Millis
+	Fill   Op = "fill"   // set the first Keys keys to values of Bytes
 	Await  Op = "await"  // wait until the state's size is Bytes and its checksum is Sum
 )
 
@@ -48,6 +51,7 @@ type Request struct {
 	Op              Op
 	Config          Config
 	Clients, Millis int
+	Keys            int
 	Bytes           int64
 	Sum             uint32
 }
@@ -114,6 +118,8 @@ func (p *program) run(req Request, res *Result) (err error) {
 	case Load:
 		end := time.Now().Add(time.Duration(req.Millis) * time.Millisecond)
 		res.Commits, err = p.load(req.Clients, end)
+	case Fill:
+		err = p.fill(req.Keys, req.Bytes)
 	case Await:
 		for p.state.bytes.Load() != req.Bytes || p.state.sum.Load() != req.Sum {
 			time.Sleep(time.Millisecond)
@@ -143,4 +149,22 @@ func (p *program) load(clients int, end time.Time) (int64, error) {
 	}
 	all.Wait()
 	return commands.Load(), cmp.Or(errs...)
+}
+
+// fill sets the first keys to random values of the given size.
+func (p *program) fill(keys int, size int64) error {
+	var all sync.WaitGroup
+	errs := make([]error, 32)
+	for i := range errs {
+		all.Go(func() {
+			for key := i; key < keys && errs[i] == nil; key += len(errs) {
+				command := make([]byte, 4+size)
+				rand.Read(command)
+				binary.BigEndian.PutUint32(command, uint32(key))
+				errs[i] = p.server.Propose(command)
+			}
+		})
+	}
+	all.Wait()
+	return cmp.Or(errs...)
 }
