@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"tabraft/raft"
@@ -150,6 +151,7 @@ func (c *diskCluster) mustStartWith(distrust error, commands ...string) {
 	c.t.Helper()
 	c.start(1)
 	c.awaitAgreement()
+	synctest.Wait()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if got := c.files[1].Commands; c.distrust != distrust || !slices.Equal(got, commands) {
@@ -270,13 +272,7 @@ func TestDatabaseWithAnotherEntryThanTheLogIsRebuilt(t *testing.T) {
 		c.awaitAgreement()
 		s.crash()
 		c.putBack(1, older)
-		c.start(1)
-		time.Sleep(time.Second)
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		if got := c.files[1].Commands; c.distrust != errAheadOfLog || !slices.Equal(got, []string{"a"}) {
-			t.Errorf("the database has %q after the verdict %v", got, c.distrust)
-		}
+		c.mustStartWith(errAheadOfLog, "a")
 	})
 }
 
