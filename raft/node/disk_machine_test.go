@@ -92,6 +92,8 @@ func withDatabases(t *testing.T, size int, test func(t *testing.T, c *diskCluste
 		c.launch = c.startOnDisk
 		c.form(size)
 		c.exchangeReports()
+		time.Sleep(time.Second)
+		synctest.Wait() // the state machines are idle, so the test may change their settings
 		test(t, c)
 	})
 }
@@ -270,8 +272,13 @@ func TestDatabaseWithAnotherEntryThanTheLogIsRebuilt(t *testing.T) {
 		cut(false)
 		c.awaitLeader()
 		c.awaitAgreement()
-		s.crash()
+		for _, s := range c.running() {
+			s.crash() // a running leader would not expect a follower to lose entries
+		}
 		c.putBack(1, older)
+		c.start(2)
+		c.start(3)
+		c.awaitLeader()
 		c.mustStartWith(errAheadOfLog, "a")
 	})
 }
