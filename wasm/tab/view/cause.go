@@ -80,8 +80,10 @@ func (f *Facts) causeWithoutLeader(s *State) Cause {
 	unresponsive := slices.DeleteFunc(f.unresponsiveHere(),
 		func(id raft.ID) bool { return !slices.Contains(s.Waiting.Missing, id) })
 	wouldSuffice := func(voters int) bool { return voters > 0 && s.Quorum.Alive+voters >= s.Quorum.Needed }
-	// A device whose packets are dropped takes long to notice that it has lost the signaling server, too.
-	mayBeCutOff := !f.reachesOtherDevice() && (wouldSuffice(listed) && s.Waiting.Helps || !f.seesWhoIsOnline())
+	_, withLeader := f.countConnectedMembers()
+	// The room may work without this device: behind a firewall, or while its packets are dropped, it still sees the
+	// others listed.
+	mayBeCutOff := !f.reachesOtherDevice() && (wouldSuffice(listed) || !f.seesWhoIsOnline())
 	switch {
 	case wouldSuffice(len(unresponsive)) && f.leaderlessFor(GoneAfter):
 		return causeOtherTab
@@ -89,7 +91,7 @@ func (f *Facts) causeWithoutLeader(s *State) Cause {
 		return causeNetwork
 	case elsewhere > 0 && mayBeCutOff && f.leaderlessFor(disconnectedAfter):
 		return causeDisconnected
-	case !s.Waiting.Helps:
+	case !s.Waiting.Helps && withLeader == 0:
 		return causePaused
 	}
 	return ""

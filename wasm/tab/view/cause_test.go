@@ -30,6 +30,9 @@ func TestCauses(t *testing.T) {
 		f.Node.Configuration = raft.Configuration{Voters: []raft.ID{1}, Learners: []raft.ID{2}}
 		f.Node.Role, f.Node.Leader, f.Run.LeaderlessSince = raft.Leader, 1, -1
 	}
+	withLearner := func(f *Facts) {
+		f.Node.Configuration = raft.Configuration{Voters: []raft.ID{2}, Learners: []raft.ID{1, 3}}
+	}
 	withGuest := func(f *Facts) { f.Run.Reports[2] = Report{Device: 8} }
 	for name, c := range map[string]struct {
 		facts []facts
@@ -44,7 +47,8 @@ func TestCauses(t *testing.T) {
 		"offline":                           {[]facts{lost}, causeNetwork},
 		"packets are dropped for a moment":  {[]facts{dropped, after(time.Second)}, ""},
 		"packets are dropped":               {[]facts{dropped, soon}, causeDisconnected},
-		"the others are online, but silent": {[]facts{dropped, stuck}, causePaused},
+		"the others are online, but silent": {[]facts{dropped, stuck}, causeDisconnected},
+		"the room works without it":         {[]facts{oneLeft, withLearner, led, stuck}, ""},
 		"rejected by signaling":             {[]facts{lost, refused, stuck}, causeDisconnected},
 		"a suspended tab has a voter":       {[]facts{allLeft, stored, later}, causeOtherTab},
 		"a tab was closed in the demo":      {[]facts{allLeft, stored, later, ownPage}, causePaused},
