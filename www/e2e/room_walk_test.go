@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -58,8 +57,7 @@ type roomWalk struct {
 	page    string
 	friends []client.Room // nobody is in these rooms, so their invitations are dead
 	tabs    []*walkTab
-	own     string   // the name of the browser's own room; empty until it has one
-	made    []string // the names of all rooms that the browser has created
+	own     []string // the names of the rooms that the browser has created
 }
 
 type walkTab struct {
@@ -82,7 +80,7 @@ func TestWalkThroughRooms(t *testing.T) {
 	first := w.browser.open(w.page + "static")
 	w.waitRoom(first, "none")
 	first.eval(fmt.Sprintf("%s = %q", obsolete, strings.TrimPrefix(w.friends[0].Fragment(), "#")), nil)
-	w.bookmarkInNewTab(nil)
+	w.add(w.browser.open(w.page), aNewRoom)
 	waitTrue(t, first, "the deletion of the last room", spreadTimeout, obsolete+" === undefined")
 	first.close()
 
@@ -94,8 +92,8 @@ func TestWalkThroughRooms(t *testing.T) {
 		for _, i := range w.random.Perm(len(steps)) {
 			tb := w.tabs[w.random.IntN(len(w.tabs))]
 			tb.front()
-			// In the browser's own room, most wrong choices would look right.
-			if tb.room() == w.own && w.random.IntN(4) > 0 {
+			// In an own room, most wrong choices would look right.
+			if slices.Contains(w.own, tb.room()) && w.random.IntN(4) > 0 {
 				w.openInvitation(tb)
 			}
 			t.Logf("%v, in %s: %s", tb, tb.room(), steps[i].name)
@@ -142,11 +140,11 @@ func (w *roomWalk) steps() []roomStep {
 		{"let a script open a tab", inNewTab(func(tb *walkTab) { tb.click("#script") })},
 		{"use a bookmark", func(tb *walkTab) {
 			tb.click("#text") // a recent click must not count
-			w.load(tb, w.own, func() { tb.navigate(w.page) })
+			w.load(tb, anOwnRoom, func() { tb.navigate(w.page) })
 		}},
 		{"use a bookmark in a new tab", w.bookmarkInNewTab},
 		{"use a bookmark of a page without a provider, and follow its link", func(tb *walkTab) {
-			w.viaStaticPage(tb, w.own, func() { tb.navigate(w.page + "static") })
+			w.viaStaticPage(tb, anOwnRoom, func() { tb.navigate(w.page + "static") })
 		}},
 		{"crash, and use a bookmark in a new tab", func(tb *walkTab) {
 			w.crash(tb)
@@ -155,31 +153,38 @@ func (w *roomWalk) steps() []roomStep {
 	}
 }
 
-// waitRoom checks the room that a page shows first. An empty name stands for a new room.
+// Besides a room's name, a step can expect one of these.
+const (
+	// anOwnRoom is any room that the browser has created. The walk cannot know which of them was used last, because a
+	// tab in the background also uses its room when it starts the server of a closed tab.
+	anOwnRoom = "an own room"
+	aNewRoom  = "a new room"
+)
+
+// waitRoom checks the room that a page shows first, and returns its name.
 func (w *roomWalk) waitRoom(tb *tab, want string) string {
 	w.t.Helper()
 	waitTrue(w.t, tb, "a room", loadTimeout, "!window.isLeft && Boolean(window.shown)")
 	var got string
 	tb.eval("window.shown", &got)
-	isFriends := slices.ContainsFunc(w.friends, func(r client.Room) bool { return r.Name == got })
-	if got != want && (want != "" || isFriends) {
-		w.t.Fatalf("%v is in %s, want %s; the browser's own room is %s", tb, got, cmp.Or(want, "a new room"), w.own)
-	}
-	if want == "" {
-		w.made = append(w.made, got)
-	}
-	if slices.Contains(w.made, got) {
-		w.own = got // the one that was used last
+	isOwn := slices.Contains(w.own, got)
+	isNew := !isOwn && !slices.ContainsFunc(w.friends, func(r client.Room) bool { return r.Name == got })
+	switch {
+	case want == got, want == anOwnRoom && isOwn:
+	case want == aNewRoom && isNew:
+		w.own = append(w.own, got)
+	default:
+		w.t.Fatalf("%v is in %s, want %s; the browser's own rooms are %v", tb, got, want, w.own)
 	}
 	return got
 }
 
-// leave runs an action that loads another document, and checks that document's room.
-func (w *roomWalk) leave(tb *walkTab, want string, action func()) {
+// leave runs an action that loads another document, and checks and returns that document's room.
+func (w *roomWalk) leave(tb *walkTab, want string, action func()) string {
 	w.t.Helper()
 	tb.eval(`window.isLeft = true, addEventListener("pageshow", (e) => { isLeft &&= !e.persisted })`, nil)
 	action()
-	w.waitRoom(tb.tab, want)
+	return w.waitRoom(tb.tab, want)
 }
 
 // load is like leave, and also records the history entry.
@@ -187,19 +192,18 @@ func (w *roomWalk) load(tb *walkTab, want string, action func()) {
 	w.t.Helper()
 	var index int
 	tb.eval("navigation.currentEntry.index", &index)
-	w.leave(tb, want, action)
+	room := w.leave(tb, want, action)
 	var isReplaced bool
 	tb.eval(fmt.Sprintf("navigation.currentEntry.index === %d", index), &isReplaced)
 	if isReplaced {
 		tb.rooms = tb.rooms[:len(tb.rooms)-1]
 	}
-	tb.rooms = append(tb.rooms, want)
+	tb.rooms = append(tb.rooms, room)
 }
 
 func (w *roomWalk) viaStaticPage(tb *walkTab, want string, open func()) {
 	w.leave(tb, "none", open)
-	w.leave(tb, want, func() { tb.click("#link") })
-	tb.rooms = []string{want}
+	tb.rooms = []string{w.leave(tb, want, func() { tb.click("#link") })}
 }
 
 func (w *roomWalk) openInvitation(tb *walkTab) {
@@ -218,7 +222,7 @@ func (w *roomWalk) waitChange(tb *walkTab, want string) {
 func (w *roomWalk) createRoom(tb *walkTab) {
 	tb.click("#new")
 	waitTrue(w.t, tb, "a new room", loadTimeout, fmt.Sprintf("![undefined, %q].includes(window.shown)", tb.room()))
-	tb.rooms = append(tb.rooms, w.waitRoom(tb.tab, ""))
+	tb.rooms = append(tb.rooms, w.waitRoom(tb.tab, aNewRoom))
 }
 
 // goBack also follows a link, because that shows whether the tab has returned to the entry's room.
@@ -232,7 +236,7 @@ func (w *roomWalk) goBack(tb *walkTab) {
 	w.load(tb, tb.room(), func() { tb.click("#link") })
 }
 
-func (w *roomWalk) bookmarkInNewTab(*walkTab) { w.add(w.browser.open(w.page), w.own) }
+func (w *roomWalk) bookmarkInNewTab(*walkTab) { w.add(w.browser.open(w.page), anOwnRoom) }
 
 // crash ends all tabs that may share a process with the given one, after a click in it.
 func (w *roomWalk) crash(tb *walkTab) {
