@@ -176,7 +176,11 @@ func TestRestartResumesWithoutRestoringOrRepeating(t *testing.T) {
 		c.mustSnapshot(s) // it ends with an entry that has no command
 		s.crash()
 		c.mustStartWith(nil, "a")
-		c.write("b")
+		s.call(func() { // no session would hide a repetition of this command
+			_, _, err := s.core.Propose(s.now(), []byte("b"))
+			must.Succeed(t, err)
+		}, func(err error) { t.Error(err) })
+		time.Sleep(time.Second)
 		s.crash()
 		c.mustStartWith(nil, "a", "b")
 		if batches := c.machines[1].batches; len(batches) > 0 {

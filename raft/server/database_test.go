@@ -68,6 +68,11 @@ func (m *member) database() (d indexDatabase) {
 func TestDatabaseCatchesUpFromEntriesThatAreNotInMemory(t *testing.T) {
 	m := newMembers(t, 1)[0]
 	m.startOnDatabase(indexDatabase{})
+	// The commands of a Client are plain entries, so no session of the server would hide their repetition.
+	done := make(chan error, 1)
+	node.NewClient(m.Node, []byte("open"), 1).Propose(func(node.Stamp) []byte { return []byte("plain") },
+		func(_ node.Result, err error) { done <- err })
+	must.Succeed(t, <-done)
 	var older indexDatabase
 	for i := range 100 {
 		m.write(strings.Repeat("x", 100_000))
