@@ -67,8 +67,7 @@ func (s *Server) logEvent(e node.Event) {
 		if e.Err == nil {
 			s.log.Info("resuming with the database", "index", e.Index)
 		} else {
-			s.log.Warn("the database will be rebuilt from the log, once a leader is known if it may have other writes",
-				"reason", e.Err)
+			s.log.Warn("the database will be rebuilt from the log", "reason", e.Err)
 		}
 	case node.EventExpired:
 		s.log.Warn("removing a server that was away for too long", "server", uint64(e.Peer))
