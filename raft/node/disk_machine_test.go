@@ -567,3 +567,26 @@ func TestOnlyAWorkerOrAReplayIntoANewDatabaseTakesADiskMachine(t *testing.T) {
 		}
 	})
 }
+
+func TestFollowerCollectsLargerBatchesOnlyWhileNoClientWaits(t *testing.T) {
+	withDatabases(t, 3, func(t *testing.T, c *diskCluster) {
+		began := time.Now()
+		for i := range 100 {
+			c.write(fmt.Sprint(i))
+		}
+		took := time.Since(began)
+		c.awaitAgreement()
+		if batches := c.machines[2].batches; len(batches) > 2+int(took/followerPause) {
+			t.Errorf("the follower has applied %d batches in %v", len(batches), took)
+		}
+		for i := range 10 {
+			began = time.Now()
+			c.propose(c.servers[2], fmt.Sprint("at the follower ", i))
+			c.write(fmt.Sprint("at the leader ", i))
+			_, err := c.servers[2].Read(t.Context())
+			if took := time.Since(began); err != nil || took >= followerPause {
+				t.Fatalf("two writes and a read take %v: %v", took, err)
+			}
+		}
+	})
+}

@@ -126,6 +126,8 @@ type worker struct {
 	// A DiskMachine gets this snapshot and these committed entries once they are durable.
 	unsavedSnapshot *pendingRestore
 	unsaved         [][]raft.Entry
+	releasedAt      time.Duration // when it last got entries
+	pauseTimer      Timer         // ends followerPause
 }
 
 // outcome is the result of applying an entry, or of restoring a snapshot.

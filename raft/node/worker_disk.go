@@ -18,6 +18,9 @@ const (
 	// because reads and results wait for its end.
 	batchTime      = 50 * time.Millisecond
 	overheadFactor = 4
+	// followerPause is the shortest time between two batches of a follower at which no client waits. Fewer transactions
+	// leave more of the disk to the log, for which the leader's clients do wait.
+	followerPause = 25 * time.Millisecond
 )
 
 // loadState loads the stored state, and opens the database of a DiskMachine.
@@ -41,6 +44,7 @@ func (w *worker) loadState(cfg *Config) (raft.Stored, error) {
 // attachDatabase completes the start of a node with a DiskMachine, before its event loop runs.
 func (w *worker) attachDatabase() {
 	n, d := w.n, w.disk
+	w.pauseTimer = n.cfg.Clock.Timer(n.inbox.wakeLoop)
 	admitted := n.cfg.Admitted
 	n.cfg.Admitted = func(cluster uint64) error {
 		if err := d.enter(cluster); err != nil || admitted == nil {
@@ -95,7 +99,7 @@ func (w *worker) releaseDurable() {
 		w.unsavedSnapshot = nil
 		w.enqueueSnapshot(p)
 	}
-	if len(w.unsaved) == 0 {
+	if len(w.unsaved) == 0 || w.postponesBatch() {
 		return
 	}
 	durable := w.n.core.Status().DurableIndex
@@ -103,10 +107,22 @@ func (w *worker) releaseDurable() {
 		entries := w.unsaved[0]
 		count := min(uint64(len(entries)), durable-entries[0].Index+1)
 		w.enqueue(entries[:count])
+		w.releasedAt = w.n.now()
 		if w.unsaved[0] = entries[count:]; len(w.unsaved[0]) == 0 {
 			w.unsaved = slices.Delete(w.unsaved, 0, 1)
 		}
 	}
+}
+
+// postponesBatch reports whether committed entries should wait for followerPause. If so, a later round is scheduled.
+func (w *worker) postponesBatch() bool {
+	n, due := w.n, w.releasedAt+followerPause
+	clientWaits := !n.proposals.Idle() || n.reads.Len() > 0
+	if clientWaits || n.core.View().Role != raft.Follower || n.now() >= due {
+		return false
+	}
+	w.pauseTimer.Reset(due)
+	return true
 }
 
 // tendDatabase is called in each round of the event loop.
