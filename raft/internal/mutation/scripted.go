@@ -1,7 +1,7 @@
 package main
 
 // scripted.go: the mutants of recovery, identity and histories, each under the test that fails every time with it.
-// scripted_disk.go has those of a state machine on disk.
+// scripted_disk.go and scripted_overload.go have those of a state machine on disk, and of a slow one.
 
 // patch has the fields of a mutant of the same names.
 type patch struct{ name, file, old, new string }

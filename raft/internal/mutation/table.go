@@ -49,7 +49,7 @@ func mutants() []mutant {
 			all = append(all, m)
 		}
 	}
-	for _, group := range slices.Concat(scriptedMutants, diskMutants) {
+	for _, group := range slices.Concat(scriptedMutants, diskMutants, overloadMutants) {
 		for _, p := range group.patches {
 			all = append(all, mutant{name: p.name, rule: group.test, test: group.test, file: p.file, old: p.old, new: p.new})
 		}
