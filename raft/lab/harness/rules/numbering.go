@@ -15,11 +15,11 @@ type numbering struct {
 }
 
 // numberingFrom returns the numbering in which an empty log ends at the given index.
-func numberingFrom(empty ownIndex) numbering { return numbering{shift: -int(empty)} }
+func numberingFrom(empty ownIndex) numbering { return numberingWhere(empty, 0) }
+
+// numberingWhere returns the numbering in which own stands for one of the paper's indexes.
+func numberingWhere(own ownIndex, index int) numbering { return numbering{shift: index - int(own)} }
 
 func (n numbering) toPaper(index ownIndex) int { return int(index) + n.shift }
 
 func (n numbering) toOwn(index int) ownIndex { return ownIndex(index - n.shift) }
-
-// highest returns the highest of the paper's indexes that an index can stand for, if the numbering is in doubt.
-func (n numbering) highest(index ownIndex) int { return max(int(index), n.toPaper(index)) }

@@ -68,8 +68,7 @@ func (p *progress) lastIndexIn(e *event) int {
 // hadEntryEarlier reports whether a follower got the entry before the recent events, or with a snapshot.
 func (p *progress) hadEntryEarlier(a agreement, follower int8) bool {
 	s := p.servers[follower]
-	entry := entryID{p.events.numbering.highest(ownIndex(a.index)), p.modelTerm(a.term)}
-	return s.lastApplied >= a.index || !s.acked.olderThan(entry)
+	return s.lastApplied >= a.index || !s.acked.olderThan(entryID{a.index, p.modelTerm(a.term)})
 }
 
 // sendEntries finds the step that is missing for a follower that has not accepted the entry.

@@ -120,7 +120,9 @@ type recordingBuilder struct {
 
 	roles  [roleCount]string // the names of the variables
 	states map[string]string // the meaning of each value of the stateVar, such as "leader"
-	// numberings says how each variable with an index counts. That of the log is for the indexes in its entries.
+	// numbering says how the Raft's variables usually count, and numberings how each does. That of the log is for the
+	// indexes in its entries.
+	numbering  numbering
 	numberings [roleCount]numbering
 	// logOffset is the index of the log's first element, apart from the snapshot.
 	logOffset   int

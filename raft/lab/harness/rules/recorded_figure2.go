@@ -131,7 +131,7 @@ func (b *recordingBuilder) expectedNextIndex(s situation) expectation {
 	if !acknowledgesEntries || elementsOf(s.old) == nil {
 		return nil
 	}
-	return b.reaches(nextVar, s, s.args.lastIndex()+1)
+	return b.reaches(nextVar, s, b.acknowledged(s)+1)
 }
 
 // expectedMatchIndex follows the same rule, and State: matchIndex is the "index of highest log entry known to be
@@ -152,9 +152,17 @@ func (b *recordingBuilder) expectedMatchIndex(s situation) expectation {
 		old := b.elementOf(matchVar, s.old, s.peer)
 		return func(w *record.Write) bool { return b.elementOf(matchVar, w, s.peer) <= old }
 	case s.reply.yes && (s.args.count > 0 || b.stepWrites(s.mark.Step, matchVar)): // a heartbeat's reply may be ignored
-		return b.reaches(matchVar, s, s.args.lastIndex())
+		return b.reaches(matchVar, s, b.acknowledged(s))
 	}
 	return nil
+}
+
+// acknowledged returns the index up to which a reply to AppendEntries acknowledges the log.
+func (b *recordingBuilder) acknowledged(s situation) int {
+	if b.refuted&assumeIndexes != 0 { // RequestVote, from which the numbering of messages is taken, counts differently
+		return b.numbering.toPaper(s.args.ownIndex()) + s.args.count
+	}
+	return s.args.lastIndex()
 }
 
 // reaches expects the peer's element to be an index. If the reply has been overtaken, the element may also keep the
@@ -180,7 +188,10 @@ func (q *chainBuilder) isRuledOut(r role, w *record.Write) bool {
 	if w == nil {
 		return false
 	}
-	if w.Initial && r != nextVar && r != appliedVar { // for these two, the bug can be that nothing follows
+	// Make may choose any values at the first start, and they define how the Raft counts. At a restart, its zeros are
+	// wrong only for lastApplied. nextIndex is an exception to both, because an election must replace its value.
+	isFirstStart := w.Step == firstValue(w).Step
+	if r != nextVar && (isFirstStart || w.Initial && r != appliedVar) {
 		return false
 	}
 	c := change{Write: w, server: int8(q.idOf(q.offender)), old: w, end: max(w.Seq, w.Step.End)}
@@ -226,14 +237,17 @@ func (b *recordingBuilder) isCommitIndexRuledOut(c change) bool {
 // isLastAppliedRuledOut follows State: lastApplied "increases monotonically", and All Servers: it is incremented only
 // "If commitIndex > lastApplied". A snapshot counts as committed and applied (section 7).
 func (b *recordingBuilder) isLastAppliedRuledOut(c change) bool {
-	applied, snapshot := b.indexIn(appliedVar, c.Write), b.indexAt(c.server, snapshotVar, c.end)
+	// If lastApplied begins below commitIndex, the Raft may count it differently, or may apply its dummy entry.
+	applied, appliedAsUsual := b.indexIn(appliedVar, c.Write), b.numbering.toPaper(ownIndex(c.Int))
+	snapshot := b.indexAt(c.server, snapshotVar, c.end)
 	if isInMake(c.Write) && applied < snapshot {
 		return true
 	}
 	if !isInMake(c.Write) && c.Int < c.old.Int {
 		return true
 	}
-	return b.roles[commitVar] != "" && applied > max(b.indexAt(c.server, commitVar, c.end), snapshot)
+	committed := max(b.indexAt(c.server, commitVar, c.end), snapshot)
+	return b.roles[commitVar] != "" && min(applied, appliedAsUsual) > committed
 }
 
 // isNextIndexRuledOut follows State: nextIndex is the "index of the next log entry to send to that server (initialized

@@ -10,23 +10,64 @@ import (
 
 // This file reads the indexes in the student's variables, and converts them to the paper's: see numbering.go.
 
-// findNumberings fills in b.numberings and b.logOffset. The roles must be known.
+// findNumberings fills in b.numbering, b.numberings and b.logOffset. The roles must be known.
 func (b *recordingBuilder) findNumberings() {
-	b.numberings[nextVar], b.numberings[matchVar] = b.events.numbering, b.events.numbering
-	b.findLogOffset()
+	b.numbering = b.usualNumbering()
+	for r := range b.numberings {
+		b.numberings[r] = b.numbering
+	}
+	// lastApplied may count on its own, for example from -1, or from 1 if it is the next index to apply.
+	commit, _ := b.initialIndex(commitVar)
+	if applied, ok := b.initialIndex(appliedVar); ok && applied != commit {
+		b.numberings[appliedVar] = numberingFrom(applied)
+	}
+	// The variable for the snapshot may count the discarded entries. A lower value than usual only means "none".
+	if snapshot, ok := b.initialIndex(snapshotVar); ok {
+		b.numberings[snapshotVar] = numberingFrom(max(snapshot, b.numbering.toOwn(0)))
+	}
+	b.findLogNumbering()
 }
 
-// findLogOffset compares the indexes that Start returned with the lengths of the log.
-func (b *recordingBuilder) findLogOffset() {
+// initialIndex returns the value of a variable when the first Make returned, at which time the log was empty.
+func (b *recordingBuilder) initialIndex(r role) (ownIndex, bool) {
+	w := b.valueAt(0, r, endOfRun)
+	if w == nil {
+		return 0, false
+	}
+	return ownIndex(firstValue(w).Int), true
+}
+
+// usualNumbering returns the numbering of commitIndex, which nextIndex and matchIndex share.
+func (b *recordingBuilder) usualNumbering() numbering {
+	commit, ok := b.initialIndex(commitVar)
+	if !ok {
+		return b.events.numbering
+	}
+	// A Raft that counts like the paper may still begin commitIndex at -1. Its first heartbeats then show that,
+	// because their leaderCommit is not the index at which its empty log ends.
+	i := slices.IndexFunc(b.history, func(e event) bool { return e.is(sent, appendEntries) && e.args.hasCommit })
+	if i >= 0 && b.history[i].args.commit < 0 {
+		return numbering{}
+	}
+	return numberingFrom(commit)
+}
+
+// findLogNumbering compares the indexes that Start returned with the lengths of the log, and with the indexes in its
+// entries.
+func (b *recordingBuilder) findLogNumbering() {
 	var offsets []int
 	for _, e := range b.history {
 		if e.kind != started || e.mark.Step == nil {
 			continue
 		}
-		if i := slices.IndexFunc(e.mark.Step.Writes, b.isWriteOf(logVar)); i >= 0 {
-			w := e.mark.Step.Writes[i]
-			log, _ := b.logAt(e.server, w.Seq)
-			offsets = append(offsets, e.index-(log.first+w.Len-1))
+		i := slices.IndexFunc(e.mark.Step.Writes, b.isWriteOf(logVar))
+		if i < 0 {
+			continue
+		}
+		w := e.mark.Step.Writes[i]
+		offsets = append(offsets, e.index-(b.indexAt(e.server, snapshotVar, w.Seq)+w.Len-1))
+		if w.Log != nil && b.confirmed&assumeIndexes != 0 { // otherwise the bug may be in the result of Start
+			b.numberings[logVar] = numberingWhere(ownIndex(w.Log.LastIndex), e.index)
 		}
 	}
 	b.knowsOffset = len(slices.Compact(offsets)) == 1
@@ -40,10 +81,10 @@ func (b *recordingBuilder) indexIn(r role, w *record.Write) int {
 	return b.numberings[r].toPaper(ownIndex(w.Int))
 }
 
-// indexAt is like indexIn, for a server's last write up to a sequence number. It returns 0 if there is none.
+// indexAt is like indexIn, for a server's last write up to a sequence number. The lowest result is 0, for none.
 func (b *recordingBuilder) indexAt(id int8, r role, seq int) int {
 	if w := b.valueAt(id, r, seq); w != nil {
-		return b.indexIn(r, w)
+		return max(0, b.indexIn(r, w))
 	}
 	return 0
 }

@@ -95,7 +95,7 @@ func notAnnounced(q *chainBuilder) {
 func notApplied(index int) query {
 	return func(q *chainBuilder) {
 		e, commit := q.event, named(q.offender, q.roles[commitVar]).Before(endOfRun)
-		if commit == nil || q.events.numbering.highest(ownIndex(commit.Int)) >= index {
+		if commit == nil || q.indexIn(commitVar, commit) >= index {
 			from := cmp.Or(commit, &record.Write{At: e.at})
 			ran := slices.DeleteFunc(q.ranBetween(from.At, from.At+reactionTime), func(e *record.Execution) bool {
 				return e.ID < from.ID
