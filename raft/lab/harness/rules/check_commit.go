@@ -209,8 +209,8 @@ func (k *commitChecker) onBadApply(s *server, kind Kind, index, previous int) {
 	case index < 1:
 		k.suspect(AppliedGap, assumeNothing, s.id, "applied index %d; indexes start at 1", index)
 	case isAtSnapshot && index <= previous && last == applied:
-		report(AppliedNotRestored, "applied index %d again after a restart; its snapshot already covers index %d",
-			index, previous)
+		report(AppliedNotRestored, "applied index %d%s after a restart; its snapshot already covers index %d",
+			index, k.again(s, index), previous)
 	case kind == ApplyOrder && index > 1 && lacksSnapshot:
 		report(SnapshotLost, "resumed at index %d after a restart, but its service found no snapshot; "+
 			"its last Save did not have the snapshot up to index %d", index, s.storage.snapshotIndex)
@@ -224,10 +224,20 @@ func (k *commitChecker) onBadApply(s *server, kind Kind, index, previous int) {
 		report(SnapshotRollback, "applied a stale snapshot up to index %d; it had already applied index %d",
 			index, previous)
 	case index <= previous && index > 0:
-		report(AppliedTwice, "applied index %d again; it had already applied index %d", index, previous)
+		report(AppliedTwice, "applied index %d%s; it had already applied index %d", index, k.again(s, index), previous)
 	default:
 		report(AppliedGap, "applied index %d out of order; its service was at index %d", index, previous)
 	}
+}
+
+// again returns " again" if s has just applied an index for the second time. It may have had the index only from a
+// snapshot.
+func (k *commitChecker) again(s *server, index int) string {
+	applies := func(e *event) bool { return int(e.server) == s.id && e.kind == applied && e.index == index }
+	if k.events.lastBefore(k.events.lastBefore(k.events.next, applies), applies) < 0 {
+		return ""
+	}
+	return " again"
 }
 
 // findContestedSince sets contestedSince for an index at which servers have applied different commands.

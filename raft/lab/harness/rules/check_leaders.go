@@ -35,7 +35,8 @@ type candidate struct {
 	elections   int // how many elections the server has started
 	claimedTerm int // the highest term in which the server claimed to be leader
 	election    election
-	won         termAt // the last election in which the server got a majority
+	won         termAt   // the last election in which the server got a majority
+	asked       []termAt // by peer: the first request for a vote in the highest term
 
 	startedAt   time.Duration // when the server started its last election
 	lastGranted bool          // the last reply in that election granted the vote
@@ -81,11 +82,26 @@ func (k *leaderChecker) onRequestVote(c *call, s *server) bool {
 				c.term, s.term, seconds(s.termSince))
 		}
 	}
-	if age := k.now - k.candidates[s.id].startedAt; c.term == s.campaignTerm && age > maxRetryTime {
+	k.checkRepeatedRequest(c, s)
+	return c.term > s.campaignTerm
+}
+
+// checkRepeatedRequest finds a candidate that asks a peer for the same vote long after it first did. A single late
+// request is no repeat, because some candidates ask their peers one after the other.
+func (k *leaderChecker) checkRepeatedRequest(c *call, s *server) {
+	cand := &k.candidates[s.id]
+	if cand.asked == nil {
+		cand.asked = make([]termAt, len(k.servers))
+	}
+	first := &cand.asked[c.to]
+	if c.term > first.term {
+		*first = termAt{c.term, k.now}
+	}
+	isRepeat := c.term == first.term && c.term == s.campaignTerm
+	if age := k.now - first.at; isRepeat && age > maxRetryTime {
 		k.suspect(ElectionInOldTerm, assumeNothing, s.id,
 			"asked for votes in term %d again; it had first done so %.1f s earlier", c.term, age.Seconds())
 	}
-	return c.term > s.campaignTerm
 }
 
 // onElection is called when s starts an election.

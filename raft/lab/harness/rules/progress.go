@@ -84,7 +84,7 @@ func (p *progress) modelTerm(term int) int { return term + p.events.termShift }
 // the replies cannot be decoded. It needs only the results of Start and the applied indexes.
 func (p *progress) unfinished(kind Kind) *Finding {
 	start, election := &p.lastStart, p.last(func(e *event) bool { return e.is(sent, requestVote) })
-	lacksLeader := kind == NoLeader || kind == Unstable || kind == NoAgreement && start.kind != started
+	lacksLeader := kind == NoLeader || kind == NoAgreement && start.kind != started
 	if election != nil && lacksLeader {
 		return p.interrupted(election, "")
 	}

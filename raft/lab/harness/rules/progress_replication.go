@@ -107,8 +107,25 @@ func (p *progress) sendEntries(a agreement, follower int8) *Finding {
 	if hasPrevious && s.term <= a.term { // a server in a later term is right to reject
 		p.suspect(AppendRefused, assumeIndexes, int(follower), "rejected AppendEntries with %s", e.args.logFields())
 	}
+	if f := p.deposedWhileBackingUp(a, e); !hasPrevious && f != nil {
+		return f
+	}
 	return p.stalled(follower, e, rejected, "rejected AppendEntries from server %d in term %d, at %s, and has not "+
 		"accepted index %d in that term since; the request had %s", a.leader, a.term, seconds(e.at), a.index, quote(e))
+}
+
+// deposedWhileBackingUp finds a follower that ended the term while its leader was still lowering prevLogIndex. Backing
+// up slowly is then harmless, and the election is what kept the entry from the follower.
+func (p *progress) deposedWhileBackingUp(a agreement, rejection *event) *Finding {
+	follower := rejection.server
+	higher := p.lastAt(follower, func(e *event) bool {
+		return e.is(handled, appendEntries) && e.args.term == a.term && e.args.index > rejection.args.index
+	})
+	election := p.lastAt(follower, func(e *event) bool { return e.is(sent, requestVote) && e.at == p.endOfTerm(a.term) })
+	if higher == nil || election == nil {
+		return nil
+	}
+	return p.deposed(a.start, election)
 }
 
 // commit finds the step that is missing after a majority has accepted the entry.
