@@ -66,6 +66,9 @@ func (f *Failure) ExplainBy(found *Failure) {
 		}
 	default:
 		f.listSeparately(*found.Finding)
+		if f.Diagnosis != nil && f.Diagnosis.Rule == found.Finding.Rule { // its lines may no longer be recorded
+			f.Code, f.Trace, f.Timeline = found.Code, found.Trace, found.Timeline
+		}
 	}
 }
 

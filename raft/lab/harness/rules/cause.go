@@ -138,6 +138,16 @@ func (o *Observer) brokenRule(kind Kind) *Finding {
 	})
 }
 
+// damageToLogs returns a certain violation that can lose a committed entry, if the test has failed for lack of an
+// agreement. Logs and commit indexes that contradict each other can stall any later step, so the violation says more
+// than the step.
+func (o *Observer) damageToLogs(kind Kind) *Finding {
+	if f := o.brokenRule(LostCommand); kind == NoAgreement && f != nil && f.Certain {
+		return f
+	}
+	return nil
+}
+
 // cause selects the finding that best explains a failure, among the findings that are connected to that failure. In
 // order of preference, it returns the root cause of the first certain finding, the suspected cause with the best rank,
 // or a violation whose assumptions are unconfirmed.

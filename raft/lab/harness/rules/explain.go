@@ -37,11 +37,7 @@ func (o *Observer) Explain(kind Kind) Explanation {
 		slices.ContainsFunc(o.findings, func(f Finding) bool { return f.Rule == TwoLeadersInTerm }) {
 		kind = TwoLeaders // explain the two leaders, whichever rule was violated first
 	}
-	o.failure, o.diagnosis = kind, cmp.Or(o.brokenRule(kind), stall)
-	if lost := o.brokenRule(LostCommand); o.diagnosis == nil && kind == NoAgreement && lost != nil && lost.Certain {
-		o.diagnosis = lost // every step happened, so the test waits for an entry that is gone
-	}
-	o.diagnosis = cmp.Or(o.diagnosis, unfinished)
+	o.failure, o.diagnosis = kind, cmp.Or(o.brokenRule(kind), o.damageToLogs(kind), stall, unfinished)
 	main := o.cause(kind, o.isPlausible)
 	e := Explanation{Diagnosis: o.diagnosis, Finding: main, Trace: o.diagram(nil), Timeline: o.timeline(main, maxShown)}
 	if r := e.Timeline.Recording; r != nil && cmp.Or(r.builder.lock, r.builder.submit) != nil {

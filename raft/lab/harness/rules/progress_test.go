@@ -41,9 +41,7 @@ func TestEveryStallHasItsFirstMissingStep(t *testing.T) {
 	}
 	for taken := range len(steps) + 1 {
 		inScenario(t, func(t *testing.T, p *scenario) {
-			for id := range 3 {
-				p.SetConnected(id, true)
-			}
+			p.connectAll()
 			for i, step := range steps[:taken] {
 				step.take(p)
 				if i >= 2 { // correct rejections of stale requests change nothing
@@ -80,9 +78,7 @@ func TestEveryUnappliedCommandHasADiagnosis(t *testing.T) {
 	}
 	for subset := range 1 << len(events) {
 		inScenario(t, func(t *testing.T, p *scenario) {
-			for id := range 3 {
-				p.SetConnected(id, true)
-			}
+			p.connectAll()
 			p.elect(0, 1)
 			p.start(0, 1, 1)
 			for i, happen := range events {
@@ -155,5 +151,97 @@ func TestRulesOfPersistenceCoverRestoring(t *testing.T) {
 		if s, _ := r.Statement(); strings.Contains(s, "server persists") && !strings.Contains(s, "restores") {
 			t.Error(s)
 		}
+	}
+}
+
+// The test may complain about terms for another reason, such as a wrong result of Start.
+func TestOnlyElectionIsNotBlamedForChangingTerms(t *testing.T) {
+	inScenario(t, func(t *testing.T, p *scenario) {
+		p.connectAll()
+		p.elect(0, 1)
+		for range 10 {
+			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
+			time.Sleep(100 * time.Millisecond)
+		}
+		p.Stop()
+		if d := p.Explain(Unstable).Diagnosis; d != nil {
+			t.Error(d.Text)
+		}
+	})
+}
+
+func TestBackingUpIsNotBlamedIfAnElectionCutsItShort(t *testing.T) {
+	for _, c := range []struct {
+		step int // by which the leader lowers prevLogIndex
+		want string
+	}{{1, "server 1 asked for votes in term 3"}, {0, "server 1 rejected AppendEntries"}} {
+		inScenario(t, func(t *testing.T, p *scenario) {
+			p.connectAll()
+			p.elect(0, 2)
+			p.start(0, 20, 2)
+			for i := range 7 {
+				time.Sleep(100 * time.Millisecond)
+				args := appendArgs{Term: 2, PrevLogIndex: 19 - i*c.step, PrevLogTerm: 1}
+				p.rpc(0, 1, "AppendEntries", args, &appendReply{2, false})
+			}
+			p.elect(1, 3)
+			p.Stop()
+			if f := p.newProgress().firstMissingStep(NoAgreement); f == nil || !strings.Contains(f.Text, c.want) {
+				t.Errorf("want %q, got %+v", c.want, f)
+			}
+		})
+	}
+}
+
+func TestAgainIsSaidOnlyOfARepeatedRequest(t *testing.T) {
+	for secondPeer, isRepeat := range map[int]bool{1: true, 2: false} {
+		inScenario(t, func(t *testing.T, p *scenario) {
+			p.rpc(0, 1, "RequestVote", voteArgs{Term: 1}, &voteReply{1, false})
+			time.Sleep(2 * maxRetryTime)
+			p.rpc(0, secondPeer, "RequestVote", voteArgs{Term: 1}, &voteReply{1, false})
+			if text := fmt.Sprint(p.findings); strings.Contains(text, "in term 1 again") != isRepeat {
+				t.Errorf("after a request to server %d: %s", secondPeer, text)
+			}
+		})
+	}
+}
+
+func TestAgainIsSaidOnlyOfARepeatedApply(t *testing.T) {
+	for _, isRepeat := range []bool{true, false} {
+		inScenario(t, func(t *testing.T, p *scenario) {
+			if isRepeat {
+				p.Applied(0, 1, 1, 101)
+			}
+			p.AppliedSnapshot(0, 1, 5)
+			p.Applied(0, 1, 1, 101)
+			p.BadApply(0, ApplyOrder, 1, 5)
+			if text := fmt.Sprint(p.findings); strings.Contains(text, "applied index 1 again") != isRepeat {
+				t.Error(text)
+			}
+		})
+	}
+}
+
+func TestCommitOfAnOldTermsEntryOutweighsALaterStall(t *testing.T) {
+	inScenario(t, func(t *testing.T, p *scenario) {
+		p.connectAll()
+		p.elect(0, 1)
+		p.start(0, 1, 1)
+		p.elect(0, 2)
+		p.rpc(0, 1, "AppendEntries", appendArgs{Term: 2, Entries: []entry{{1}}}, &appendReply{2, true})
+		p.Applied(0, 1, 1, 101)
+		time.Sleep(time.Minute)
+		p.start(0, 2, 2)
+		time.Sleep(2 * time.Second)
+		p.Stop()
+		if d := p.Explain(NoAgreement).Diagnosis; d == nil || d.Rule != OldTermCommit {
+			t.Errorf("%+v", d)
+		}
+	})
+}
+
+func (p *scenario) connectAll() {
+	for id := range p.servers {
+		p.SetConnected(id, true)
 	}
 }
