@@ -143,6 +143,14 @@ type Stack struct {
 	callees []*Stack
 }
 
+// Depth returns the number of calls in the stack.
+func (s *Stack) Depth() (n int) {
+	for ; s != nil; s = s.Caller {
+		n++
+	}
+	return n
+}
+
 // panicking returns the statements that were running when the calling goroutine panicked, or nil, and the exact line.
 // It reads Go's call stack, because the last recorded statement may be in a function that has since returned, or in a
 // deferred call.

@@ -115,6 +115,11 @@ func (q *chainBuilder) answer(queries ...query) {
 		q.chain = slices.Concat(d.chain[:n], answers, q.chain, d.chain[n:])
 	}
 	q.setChain(q.chain)
+	for _, server := range q.recorded.SortedServers() {
+		if len(q.chain) > 0 && (server == q.offender || server == q.chain[0].line.Step.Server) {
+			q.addRestart(server)
+		}
+	}
 }
 
 // setChain fills in Chain, Code and Start from remarks in the order of their relevance.

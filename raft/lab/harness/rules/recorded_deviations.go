@@ -117,6 +117,10 @@ func (q *chainBuilder) firstUnmet(r role, w *record.Write) (first *event) {
 		if e.server != id || !q.isFullyRecorded(e) {
 			continue
 		}
+		isCutShort := e.kind == replied && q.recorded.HasPanicked && q.recorded.Time() < e.at+handOver
+		if isCutShort && !q.stepWrites(e.mark.Step, r) { // the goroutine that takes over may not have had its turn
+			continue
+		}
 		var element int8
 		if isPerPeer(w.Variable) {
 			element = e.peer

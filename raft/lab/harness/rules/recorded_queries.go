@@ -27,9 +27,9 @@ func queriesOf(rule Rule) []query {
 	case ElectedWithoutMajority, VotesOfOtherTerms, VoteCountedTwice, TwoLeadersInTerm, StaysLeader:
 		return []query{tookOffice}
 	case TermNotSaved:
-		return []query{notPersisted(termVar)}
+		return []query{overwrittenInMake, notPersisted(termVar)}
 	case VoteNotSaved:
-		return []query{notPersisted(voteVar)}
+		return []query{overwrittenInMake, notPersisted(voteVar)}
 	case LogNotSaved:
 		return []query{misstatedLog, notPersisted(logVar)}
 	case SnapshotLost:
@@ -46,6 +46,8 @@ func queriesOf(rule Rule) []query {
 		return []query{misplaced}
 	case AppliedUncommitted, CommitUnchecked, OldTermCommit, CommitWithoutMajority:
 		return []query{lastWrite(commitVar), applier}
+	case AppliedGap:
+		return []query{behindSinceRestart, applier}
 	case SnapshotRollback, SnapshotContent:
 		return []query{lastWrite(snapshotVar), applier}
 	case TooManyHeartbeats:

@@ -1,6 +1,8 @@
 package rules
 
 import (
+	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -31,6 +33,93 @@ func notPersisted(r role) query {
 		lastRun(saves)(q)
 		q.addWrite(named(q.offender, q.roles[r]).Before(q.before))
 	}
+}
+
+// overwrittenInMake asks for a line of Make that undid the restoring of the term or the vote. The messages cannot tell
+// the two apart: a server that has forgotten its term may vote as before, so that its saved state does not change.
+func overwrittenInMake(q *chainBuilder) {
+	for _, r := range []role{termVar, voteVar} {
+		writes := q.writes(r)
+		if i := slices.IndexFunc(writes, isInMake); q.lostInRestart(r) && overwritesRestored(writes[i]) {
+			q.whyWritten(writes[i])
+		}
+	}
+}
+
+// behindSinceRestart asks for the last save of a snapshot's index, if the first entry after a restart follows that
+// index but not the snapshot that the service has restored. The applier is then right, and the two were saved apart.
+func behindSinceRestart(q *chainBuilder) {
+	e, writes := q.event, q.writes(snapshotVar)
+	restart := slices.IndexFunc(writes, isInMake)
+	if restart < 0 || q.servers[e.server].storage.restoredIndex == 0 {
+		return
+	}
+	restored := writes[restart]
+	isEarlierApply := func(old event) bool {
+		return old.server == e.server && old.isApply() && restored.Seq < old.mark.Seq && old.mark.Seq < e.mark.Seq
+	}
+	if e.index != q.indexIn(snapshotVar, restored)+1 || slices.ContainsFunc(q.history, isEarlierApply) {
+		return
+	}
+	i := slices.IndexFunc(writes[restart:], func(w *record.Write) bool { return !isInMake(w) })
+	if i < 0 {
+		return
+	}
+	w := writes[restart+i]
+	if save := lastOf(w.Step.Executions(), saves); save != nil {
+		q.add(outermostCall(save).Line, "saved its state"+q.whileHandling(w.Step)).isPlace = true
+		q.addStatement(save)
+	}
+	q.addWrite(w)
+}
+
+// addRestart adds a remark about a server's last restart between its first and its last line in Chain. The events of
+// the evidence count as lines.
+func (q *chainBuilder) addRestart(server *record.Server) {
+	from, to := math.Inf(1), math.Inf(-1)
+	for _, r := range q.Chain {
+		if r.line.Step.Server == server {
+			from, to = min(from, r.At), max(to, r.At)
+		}
+	}
+	for _, e := range q.evidence {
+		from, to = min(from, milliseconds(e.at)), max(to, milliseconds(e.at))
+	}
+	id := q.idOf(server)
+	var crash *event
+	for i := range q.history {
+		if e := &q.history[i]; e.kind == crashed && int(e.server) == id && milliseconds(e.at) <= to {
+			crash = e
+		}
+	}
+	made := q.allocationAfter(crash)
+	if made == nil || milliseconds(made.At+sameMoment) < from || milliseconds(made.At) > to {
+		return
+	}
+	text := "restarted, after a crash at " + seconds(crash.at)
+	snapshot := q.valueAt(crash.server, snapshotVar, made.Step.End)
+	if snapshot != nil && q.indexIn(snapshotVar, snapshot) > 0 {
+		text += fmt.Sprintf(", with %s = %s", snapshot.Variable.Name, snapshot.Value)
+	}
+	r := q.remark(made.Line, made.At, text)
+	i := slices.IndexFunc(q.Chain, func(other Remark) bool { return other.order >= r.order })
+	if i < 0 {
+		i = len(q.Chain)
+	}
+	q.Chain = slices.Insert(q.Chain, i, r)
+}
+
+// allocationAfter returns a write with which a server's Raft began after a crash, or nil. crash may be nil.
+func (b *recordingBuilder) allocationAfter(crash *event) (first *record.Write) {
+	if crash == nil {
+		return nil
+	}
+	for w := b.valueAt(crash.server, termVar, endOfRun); w != nil && w.Seq > crash.mark.Seq; w = w.Previous {
+		if w.Initial {
+			first = w
+		}
+	}
+	return first
 }
 
 // overwritesRestored reports whether a write in Make lowers a number, or shortens a log, that Make had already set.

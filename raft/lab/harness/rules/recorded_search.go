@@ -93,18 +93,11 @@ func lastEvent(events []event, matches func(*event) bool) *event {
 func lastOuterLine(step *record.Step) record.Line {
 	last := step.Last
 	for _, e := range step.Executions() {
-		if depthOf(e.Stack) <= depthOf(last.Stack) && !e.Unlocks() {
+		if e.Depth() <= last.Depth() && !e.Unlocks() {
 			last = e.Line
 		}
 	}
 	return last
-}
-
-func depthOf(s *record.Stack) (n int) {
-	for ; s != nil; s = s.Caller {
-		n++
-	}
-	return n
 }
 
 // ranBetween returns the offending server's executions in a span of time, in order.
@@ -129,4 +122,12 @@ func lastOf(ran []*record.Execution, selected siteFilter) *record.Execution {
 		}
 	}
 	return nil
+}
+
+// outermostCall returns the line of the goroutine's first function that led to e, which may be e itself.
+func outermostCall(e *record.Execution) *record.Execution {
+	for e.Caller != nil && e.CalledBy.Execution() != nil {
+		e = e.CalledBy.Execution()
+	}
+	return e
 }
