@@ -22,6 +22,9 @@ type goroutine struct {
 	owner  *root // the server of the function that started this goroutine
 	frames []frame
 	last   *Stack // the last statement that the goroutine began
+	// lastLine is the execution of that statement, and burst the number of lines since time last passed.
+	lastLine ID
+	burst    int
 	// returned is the last line of the function that returned last, and returnedTo the call that took its results.
 	returned   ID
 	returnedTo *Operand
@@ -144,11 +147,13 @@ func (r *Recording) reach(g *goroutine, site *Site) *Execution {
 
 // ran records an execution of the line of the goroutine's innermost frame.
 func (r *Recording) ran(g *goroutine) *Execution {
+	r.watchForSpin(g)
 	top, step := &g.frames[len(g.frames)-1], r.stepOf(g)
 	e, id := executions.add()
 	*e = Execution{Line: Line{top.Stack, step, ID(id)}, At: r.now, Seq: r.seq, CalledBy: top.calledBy,
 		inCall: top.line, inStep: step.Last.ID, branch: -1}
 	g.last, top.line, step.Last = top.Stack, e.ID, e.Line
+	g.lastLine = e.ID
 	top.Count++
 	return e
 }

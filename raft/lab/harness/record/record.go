@@ -19,6 +19,7 @@
 //	variables.go  finding changed variables; text.go formats their values, and logs.go summarizes logs
 //	locks.go      the holders of locks, and the goroutines that wait for them
 //	submits.go    the calls of an rsm's Submit that have not returned
+//	spin.go       loops that poll without sleeping
 package record
 
 import (
@@ -86,6 +87,9 @@ type Recording struct {
 	offers     map[unsafe.Pointer][]Ref // the sends on each channel that have not been received
 	calls      map[uint64]rpc
 	submits    map[*goroutine]time.Duration // when each goroutine that is in Submit has called it
+
+	spinningLoop  *Site // the loop that was last seen to spin
+	spinningLines int   // the number of lines that such loops have run
 }
 
 // A Server is one server of a test, across its restarts.

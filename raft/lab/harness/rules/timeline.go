@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"tabraft/raft/lab/harness/record"
 )
 
 // A Timeline holds the events of a run for the page's pictures; www/src/pictures documents the format. It starts with
@@ -28,6 +30,8 @@ type Timeline struct {
 	Shards []ShardChange `json:"shards,omitempty"`
 	// Recording is set only in the replay of an instrumented program.
 	Recording *Recording `json:"recording,omitempty"`
+	// Spins is set in such a replay if a loop that polls has made the recording useless: see record.SpinningLoop.
+	Spins *Code `json:"spins,omitempty"`
 }
 
 // A ShardChange says which groups serve a shard from the given time on. A shard in transit has no group.
@@ -65,10 +69,15 @@ func (c *cluster) timeline(f *Finding, limit int) *Timeline {
 
 // timelineOf is like timeline, for a prefix of the kept events.
 func (c *cluster) timelineOf(events []event, f *Finding, limit int) *Timeline {
-	if t := c.recordedTimeline(events, limit); t != nil {
-		return t
+	t := c.recordedTimeline(events, limit)
+	if t == nil {
+		t = c.inferTimeline(events, f, limit, nil)
 	}
-	return c.inferTimeline(events, f, limit, nil)
+	hasLines := t.Recording != nil && t.Recording.Code != nil
+	if loop := record.SpinningLoop(); loop != nil && !hasLines {
+		t.Spins = codeAt(loop)
+	}
+	return t
 }
 
 // inferTimeline converts events to a timeline. recorded may be nil.

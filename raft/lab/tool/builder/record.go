@@ -40,42 +40,88 @@ func (replay Replay) Record(ctx context.Context, r Result) Result {
 	if f.Kind == rules.TooMuchWork && f.Finding == nil { // a replay would be slow, and have no event to explain
 		return r
 	}
-	why := "the replays of this seed did not fail in the same way"
-	until := cmp.Or(f.Timeline, &rules.Timeline{}).Until
+	again, err := replay.untilAlike(ctx, r)
+	if err != nil {
+		f.Replay = "your variables could not be recorded, because " + err.Error() + ". The verdict stands."
+		return r
+	}
+	if g := cmp.Or(again.Failure, again.Beyond); g.Harm == "" && strings.HasPrefix(f.Harm, suite.InAimedRun) {
+		g.Harm = f.Harm
+	}
+	return again
+}
+
+// untilAlike returns the first replay of a run that can stand for it in a report. The error is worded for the student.
+func (replay Replay) untilAlike(ctx context.Context, r Result) (Result, error) {
+	why := errors.New("the replays of this seed did not fail in the same way")
+	until := cmp.Or(cmp.Or(r.Failure, r.Beyond).Timeline, &rules.Timeline{}).Until
+	var passed *Result // a replay that passes the test, but breaks the rule to which the failure is attributed
 	for range maxReplays {
 		again, err := replay(ctx, r.Test, r.Seed, until)
-		if built := (*BuildError)(nil); errors.As(err, &built) {
-			first, _, _ := strings.Cut(built.Lines, "\n")
-			err = errors.New("the code does not compile with the recorder's calls in it: " + first)
-		}
-		if errors.Is(err, context.DeadlineExceeded) {
-			err = fmt.Errorf("the replay took longer than %v", ReplayLimit)
-		}
 		if err != nil {
-			why = err.Error()
-			break
+			return again, replayError(err)
+		}
+		if again.Verdict == suite.Untested { // another replay would take just as long
+			return again, errors.New("the lab had to stop the replay")
 		}
 		if r.Failure == nil && again.Failure != nil && again.Course == "" { // it failed in the lab's extra steps
 			again.Failure, again.Beyond = nil, again.Failure
 		}
-		switch g := cmp.Or(again.Failure, again.Beyond); {
-		case again.Verdict == suite.Untested:
-			why = "the lab had to stop the replay"
-		case g == nil || (again.Failure == nil) != (r.Failure == nil):
-		case r.Failure == nil && f.Finding != nil && !g.Names(f.Finding.Rule):
-		case g.Timeline == nil:
-			why = "the lab could not observe the replay's servers"
-		case g.Timeline.Recording == nil: // the replay may have failed later than the first run
-			why, until = "the recording ended before the replay did", g.Timeline.Until
-		default:
-			if g.Harm == "" && strings.HasPrefix(f.Harm, suite.InAimedRun) {
-				g.Harm = f.Harm
+		g := cmp.Or(again.Failure, again.Beyond)
+		switch {
+		case g != nil && g.Timeline != nil && g.Timeline.Spins != nil:
+			return again, spinError(g.Timeline.Spins)
+		case !endsAlike(r, again):
+			if passed == nil && breaksDiagnosedRule(r, again) {
+				passed = &again
 			}
-			return again
+		case g.Timeline == nil:
+			why = errors.New("the lab could not observe the replay's servers")
+		case g.Timeline.Recording == nil: // the replay may have failed later than the first run
+			why, until = errors.New("the recording ended before the replay did"), g.Timeline.Until
+		default:
+			return again, nil
 		}
 	}
-	f.Replay = "your variables could not be recorded, because " + why + ". The verdict stands."
-	return r
+	if passed != nil {
+		return *passed, nil
+	}
+	return r, why
+}
+
+// endsAlike reports whether a replay fails if the run did, and otherwise has the run's finding.
+func endsAlike(run, replay Result) bool {
+	if run.Failure != nil || replay.Failure != nil {
+		return run.Failure != nil && replay.Failure != nil
+	}
+	return replay.Beyond != nil && (run.Beyond.Finding == nil || replay.Beyond.Names(run.Beyond.Finding.Rule))
+}
+
+// breaksDiagnosedRule reports whether a replay that passes has recorded the violation that is a failed run's diagnosis.
+// Such a violation, like committing an entry of an old term, occurs much more often than it does harm.
+func breaksDiagnosedRule(run, replay Result) bool {
+	if run.Failure == nil || run.Failure.Diagnosis == nil || replay.Beyond == nil {
+		return false
+	}
+	found := replay.Beyond
+	isRecorded := found.Timeline != nil && found.Timeline.Recording != nil
+	return isRecorded && found.Finding != nil && found.Finding.Rule == run.Failure.Diagnosis.Rule
+}
+
+func replayError(err error) error {
+	if built := (*BuildError)(nil); errors.As(err, &built) {
+		first, _, _ := strings.Cut(built.Lines, "\n")
+		return errors.New("the code does not compile with the recorder's calls in it: " + first)
+	}
+	if errors.Is(err, context.DeadlineExceeded) {
+		return fmt.Errorf("the replay took longer than %v", ReplayLimit)
+	}
+	return err
+}
+
+func spinError(loop *rules.Code) error {
+	return fmt.Errorf("the loop at %s:%d, in %s, spins. Put time.Sleep(10 * time.Millisecond) into it, and run the "+
+		"test again", path.Base(loop.File), loop.Line, loop.Func)
 }
 
 // ReplayIn returns a Replay for the lab's own tests. The function program returns the path of the instrumented program,

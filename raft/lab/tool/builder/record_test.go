@@ -42,3 +42,36 @@ func TestReportComesWhollyFromTheFirstReplayThatFails(t *testing.T) {
 		t.Error(text)
 	}
 }
+
+func TestReplayThatIsStoppedOrSpinsIsNotRepeated(t *testing.T) {
+	loop := &rules.Code{File: "src/raft/raft.go", Line: 97, Func: "(*Raft).ticker"}
+	for why, result := range map[string]suite.Result{
+		"had to stop the replay": {Verdict: suite.Untested},
+		"the loop at raft.go:97, in (*Raft).ticker, spins": {
+			Verdict: suite.Failed, Failure: &suite.Failure{Timeline: &rules.Timeline{Spins: loop}}},
+	} {
+		replays := 0
+		replay := func(context.Context, string, uint64, time.Duration) (Result, error) {
+			replays++
+			return Result{Result: result}, nil
+		}
+		failed := Result{Result: suite.Result{Verdict: suite.Failed, Failure: &suite.Failure{Message: "no leader"}}}
+		if text := Replay(replay).Record(t.Context(), failed).Text(""); replays != 1 || !strings.Contains(text, why) {
+			t.Errorf("after %d replays:\n%s", replays, text)
+		}
+	}
+}
+
+func TestReplayThatPassesExplainsAFailureIfItBreaksTheSameRule(t *testing.T) {
+	for rule, explains := range map[rules.Rule]bool{rules.OldTermCommit: true, rules.DoubleVote: false} {
+		found := &suite.Failure{Finding: &rules.Finding{Rule: rule}, Timeline: &rules.Timeline{Recording: &rules.Recording{}}}
+		replay := func(context.Context, string, uint64, time.Duration) (Result, error) {
+			return Result{Result: suite.Result{Verdict: suite.Passed, Beyond: found}}, nil
+		}
+		failure := &suite.Failure{Diagnosis: &rules.Finding{Rule: rules.OldTermCommit}}
+		r := Replay(replay).Record(t.Context(), Result{Result: suite.Result{Verdict: suite.Failed, Failure: failure}})
+		if (r.Beyond == found) != explains {
+			t.Errorf("with a replay that breaks %s:\n%s", rule, r.Text(""))
+		}
+	}
+}
