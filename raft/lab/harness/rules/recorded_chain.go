@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"tabraft/raft/lab/harness/record"
@@ -18,6 +19,7 @@ import (
 //  2. The operands of the answer lead back to their last writes.
 //  3. If a variable on the way is not what Figure 2 prescribes (recorded_deviations.go), the wrong or missing write is
 //     the place to start. Otherwise the answer is.
+//  4. If that line is in a helper and uses only its parameters, the place to start moves to the call.
 
 const (
 	// maxRemarks limits the remarks of a chain, and maxAnswers those whose operands are followed.
@@ -114,12 +116,45 @@ func (q *chainBuilder) answer(queries ...query) {
 		n := min(len(d.chain), maxRemarks/2)
 		q.chain = slices.Concat(d.chain[:n], answers, q.chain, d.chain[n:])
 	}
+	q.startAtCaller()
 	q.setChain(q.chain)
 	for _, server := range q.recorded.SortedServers() {
 		if len(q.chain) > 0 && (server == q.offender || server == q.chain[0].line.Step.Server) {
 			q.addRestart(server)
 		}
 	}
+}
+
+// startAtCaller puts a call at the front of the chain, if that call has supplied all operands of the first line. Such a
+// line, as in an assertion or a setter, only does what it is told.
+func (q *chainBuilder) startAtCaller() {
+	if len(q.chain) == 0 || q.chain[0].isPlace {
+		return
+	}
+	e := q.chain[0].Line.Execution()
+	if e != nil && callsPanic.MatchString(e.Text) { // its condition has decided, and not its message
+		e = cmp.Or(e.LocalGuard(), e)
+	}
+	for e != nil && e.Caller != nil && usesOnlyParameters(e.Site) {
+		e = e.CalledBy.Execution()
+		call := q.newChain(q.offender, q.before)
+		call.addStatement(e)
+		q.chain = append(call.chain, q.chain...)
+	}
+}
+
+var callsPanic = regexp.MustCompile(`^(panic\(|log\.Panic)`)
+
+// usesOnlyParameters reports whether a statement reads a parameter, and neither another variable nor a field or the
+// result of a method.
+func usesOnlyParameters(s *record.Site) bool {
+	isParameter := func(o *record.Operand) bool {
+		return s.Function[0].Has(func(parameter *record.Operand) bool { return parameter.Text == o.Text })
+	}
+	isOther := func(o *record.Operand) bool {
+		return o.Kind == record.Var && !isParameter(o) || !o.IsWrite() && strings.Contains(o.Text, ".")
+	}
+	return s.Has(func(o *record.Operand) bool { return o.Kind == record.Var }) && !s.Has(isOther)
 }
 
 // setChain fills in Chain, Code and Start from remarks in the order of their relevance.

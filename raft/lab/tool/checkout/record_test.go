@@ -42,6 +42,7 @@ func (rf *Raft) misbehave() {
 	if in("Panics") {
 		_ = rf.log[rf.first()-1]
 	}
+	assert(!in("Asserts"))
 }
 
 func in(test string) bool { return strings.Contains(strings.Join(os.Args, ""), test) }
@@ -53,6 +54,12 @@ func (rf *Raft) peek() {
 		return
 	}
 	rf.mu.RUnlock()
+}
+
+func assert(holds bool) {
+	if !holds {
+		panic("impossible")
+	}
 }
 
 var drops = in("Drops")
@@ -107,6 +114,7 @@ func buggyCourse(t *testing.T) sample.Files {
 		appends, "if in(\"Persist\") {\nrf.persist()\n"+appends+"\nreturn\n}\n"+appends)
 	files["src/raft/habits.go"] = buggySource
 	files["src/raft/course_test.go"] += `func TestPanics(t *testing.T) { begin(t, "").agree(1) }
+func TestAsserts(t *testing.T) { begin(t, "").agree(1) }
 func TestCredits(t *testing.T) {
 	c := begin(t, "")
 	c.agree(1)
@@ -140,6 +148,7 @@ func TestRecordingNamesTheLinesAtFault(t *testing.T) {
 	tier.Lab(t)
 	run := recorded(t, buggyCourse(t), "raft")
 	want(t, run("Panics"), suite.Failed, "panicked\n  Code: habits.go:10, in (*Raft).misbehave")
+	want(t, run("Asserts"), suite.Failed, "Code: habits.go:12, in (*Raft).misbehave")
 	want(t, run("Assumes"), suite.Passed, "in (*Raft).matched")
 	want(t, run("Forgets"), suite.Passed, "in (*Raft).RequestVote", "(rf.votedFor = -1) on line ")
 	want(t, run("Credits"), suite.Passed, "in (*Raft).becomeLeaderWith", "changed matchIndex from ")
