@@ -53,8 +53,10 @@ class BrokerSocket {
   send(sent: Uint8Array): void {
     const { first, body } = splitPacket(sent)!;
     if (first === 0x10) {
-      const [, topic, will, user, password] = BrokerSocket.fields(body.subarray(10));
-      assert.deepEqual([text(user!), text(password!)], ["mia", "p@ss"]);
+      const [, topic, will, ...login] = BrokerSocket.fields(body.subarray(10));
+      const needsLogin = this.url.hostname !== "open.example";
+      assert.equal(body[7]! & 0xc0, needsLogin ? 0xc0 : 0, "the flags for a user name and a password");
+      assert.deepEqual(login.map(text), needsLogin ? ["mia", "p@ss"] : []);
       this.#will = [topic!, will!];
       this.answer(0x20, [0, 0]);
     } else if (first === 0x82) {
@@ -87,8 +89,8 @@ class BrokerSocket {
 }
 
 /** Connects a class page. `next` resolves to the next message that it receives. */
-function open(me: Peer): { socket: Socket; next: () => Promise<Received> } {
-  const socket = openBroker("mqtt+wss://mia:p%40ss@broker.example/mqtt#topic=school", "token", me);
+function open(me: Peer, host = "mia:p%40ss@broker.example"): { socket: Socket; next: () => Promise<Received> } {
+  const socket = openBroker(`mqtt+wss://${host}/mqtt#topic=school`, "token", me);
   const inbox: Received[] = [];
   let wake = () => undefined as void;
   socket.onmessage = ({ data }) => {
@@ -132,6 +134,13 @@ test("a broker introduces students to their teacher, and not to one another", as
   assert.deepEqual(await atMia.next(), { type: "left", peer: teacher }); // Mia gets no "left" message for Tom
   atMia.socket.close();
   assert.match(BrokerSocket.passed, /^(school\/token\/\w+ )+$/);
+});
+
+test("a broker that needs no login gets neither a user name nor a password", async () => {
+  Object.assign(globalThis, { WebSocket: BrokerSocket, window: globalThis });
+  const atTeacher = open(person(1, "teacher"), "open.example");
+  assert.deepEqual(await atTeacher.next(), { type: "welcome", peers: [] });
+  atTeacher.socket.close();
 });
 
 test("splitPacket handles every length encoding, and rejects oversized packets", () => {

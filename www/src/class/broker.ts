@@ -30,8 +30,9 @@ const connect = 0x10,
   suback = 0x90,
   ping = 0xc0,
   pong = 0xd0;
-/** A clean session with a will, a user name and a password. */
-const connectFlags = 0x02 | 0x04 | 0x40 | 0x80;
+/** The flags of CONNECT: a clean session with a will, and a user name with a password. */
+const cleanWithWill = 0x02 | 0x04,
+  withLogin = 0x40 | 0x80;
 const keepAliveSeconds = 15;
 const announceEvery = 10_000;
 const goneAfter = 35_000;
@@ -95,8 +96,8 @@ export function openBroker(address: string, token: string, me: Peer): Socket {
     options = new URLSearchParams(url.hash.slice(1));
   const topic = `${options.get("topic") ?? "tabraft"}/${token}`,
     kind = me.kind === "teacher" ? "student" : "teacher";
-  const user = decodeURIComponent(url.username),
-    password = decodeURIComponent(url.password);
+  // Some brokers that need no login refuse an empty one.
+  const login = url.username || url.password ? [url.username, url.password].map(decodeURIComponent) : [];
   url.username = url.password = url.hash = "";
   const socket = new WebSocket(url, "mqtt"),
     peers = new Map<string, { peer: Peer; heard: number }>();
@@ -140,7 +141,7 @@ export function openBroker(address: string, token: string, me: Peer): Socket {
       );
     } else if (first === connack || (first === suback && (body[2]! | body[3]!) !== 0)) {
       console.warn(
-        "tabraft: the MQTT broker refuses this page: the password is wrong, or the user may not read",
+        "tabraft: the MQTT broker refuses this page: the login is missing or wrong, or the user may not read",
         topic,
       );
       socket.close();
@@ -166,8 +167,9 @@ export function openBroker(address: string, token: string, me: Peer): Socket {
   socket.binaryType = "arraybuffer";
   socket.onopen = () => {
     const will = JSON.stringify({ type: "left", peer: me });
-    const who = [`tabraft${me.incarnation}`, `${topic}/${kind}`, will, user, password].flatMap(encodeString);
-    socket.send(packet(connect, [...encodeString("MQTT"), 4, connectFlags, 0, keepAliveSeconds, ...who]));
+    const who = [`tabraft${me.incarnation}`, `${topic}/${kind}`, will, ...login].flatMap(encodeString);
+    const flags = login.length > 0 ? cleanWithWill | withLogin : cleanWithWill;
+    socket.send(packet(connect, [...encodeString("MQTT"), 4, flags, 0, keepAliveSeconds, ...who]));
   };
   socket.onmessage = ({ data }) => {
     stream = joined([stream, new Uint8Array(data as ArrayBuffer)]);
