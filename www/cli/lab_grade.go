@@ -59,7 +59,8 @@ func labGrade(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 		"gradebook `file` from your platform, or your own list, as CSV or .xlsx; the grades go into a copy")
 	flags.StringVar(&f.fill.Column, "column", "", "`name` or prefix of the grade column in -table")
 	flags.StringVar(&f.fill.Sheet, "sheet", "", "`name` of the sheet in -table, if several have a grade column")
-	flags.Float64Var(&f.fill.Max, "max", 0, "the `grade` for full points, overriding the maximum in -table")
+	flags.Float64Var(&f.fill.Max, "max", 0,
+		"the `grade` for full points in -table; pass it unless a platform's export states it")
 	flags.BoolVar(&f.fill.Overwrite, "overwrite", false, "replace existing grades in the copy of -table")
 	flags.BoolVar(&f.download, "download", false, "let Go download the modules that submissions require")
 	flags.StringVar(&f.similar, "similar", "",

@@ -21,7 +21,7 @@ import (
 func (c *gradedClass) removeUploads() error {
 	names := []string{filepath.Join(c.options.Folder, grade.FeedbackFile)}
 	if c.table != "" {
-		names = append(names, c.tableCopy(filepath.Ext(c.table)))
+		names = append(names, c.tableCopy(filepath.Ext(c.table)), c.tableCopy(".csv"))
 	}
 	for _, name := range names {
 		if err := os.Remove(name); err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -108,23 +108,33 @@ func (c *gradedClass) writeTable(all []*grade.Scorecard) (*grade.Filled, error) 
 			return nil, err
 		}
 	}
-	upload := ""
-	switch {
-	case filled.Platform == "":
-	case filled.Written == 0:
-		upload = " There is nothing to upload."
-	case filled.CSV != nil:
-		upload = fmt.Sprintf(" %s accepts only CSV, so upload %s.", filled.Platform, c.tableCopy(".csv"))
-	default:
-		upload = " Upload it."
-	}
-	fmt.Fprintf(c.out, "%s is a copy of your table, with %s in the column %q.%s\n",
-		name, countWithNoun(filled.Written, "new grade"), filled.Column, upload)
+	c.printUpload(name, filled)
 	if filled.Max == 0 {
 		fmt.Fprintf(c.out, "The column has %s.\n", c.scale(filled))
 	}
 	c.listRows(filled)
 	return filled, nil
+}
+
+// printUpload says what the file with the given name holds, and what to do with it.
+func (c *gradedClass) printUpload(name string, filled *grade.Filled) {
+	content, next := "is a copy of your table, with", ""
+	if filled.IsUpload && filled.CSV == nil {
+		content = "has only the"
+	}
+	switch {
+	case filled.Platform == "":
+	case !filled.IsUpload:
+		next = fmt.Sprintf(" %s does not import this table, so enter the grades there yourself.", filled.Platform)
+	case filled.Written == 0:
+		content, next = "has", " There is nothing to upload."
+	case filled.CSV != nil:
+		next = fmt.Sprintf(" Upload %s, which has only these grades.", c.tableCopy(".csv"))
+	default:
+		next = " Upload it."
+	}
+	fmt.Fprintf(c.out, "%s %s %s in the column %q.%s\n",
+		name, content, countWithNoun(filled.Written, "new grade"), filled.Column, next)
 }
 
 func (c *gradedClass) writeFeedback(all []*grade.Scorecard, filled *grade.Filled) error {
@@ -141,7 +151,7 @@ func (c *gradedClass) writeFeedback(all []*grade.Scorecard, filled *grade.Filled
 	switch platforms := (&grade.Download{Submissions: c.submissions}).Platforms(); {
 	case slices.Contains(platforms, grade.Moodle):
 		fmt.Fprintln(c.out, `In Moodle, choose "Upload multiple feedback files in a zip".`)
-		if filled == nil || filled.Platform != grade.Moodle {
+		if filled == nil || filled.Export != grade.MoodleWorksheet {
 			fmt.Fprintln(c.out, "If teams have submitted, first grade again with the worksheet as -table: "+
 				"without it, Moodle takes a team's number for a student's.")
 		}

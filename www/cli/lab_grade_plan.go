@@ -68,9 +68,11 @@ func (c *gradedClass) makePlan(ctx context.Context) error {
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
-		// The plan fills the gradebook with a dummy score of -1. No real cell holds that value, so every cell that
+		// The plan fills the gradebook with a negative dummy score. No real cell holds that value, so every cell that
 		// already has a grade is reported as a conflict.
-		planned = append(planned, &grade.Scorecard{Identity: h.Identity, Selection: selection, Points: -1})
+		total := c.options.Points.Total()
+		planned = append(planned,
+			&grade.Scorecard{Identity: h.Identity, Selection: selection, Points: -total, MaxPoints: total})
 	}
 	common := grade.Compare(planned, c.options.Points.Service)
 	for _, m := range planned {
@@ -193,17 +195,36 @@ func (c *gradedClass) planTable(planned []*grade.Scorecard) error {
 		return err
 	}
 	fmt.Fprintf(c.out, "Table: %s (%s, %s) has %s.\n  Its copy %s gets, in the column %q, %s.\n", c.table,
-		cmp.Or(string(filled.Platform), "your own list"), filled.Format, countWithNoun(filled.Rows, "row"),
+		cmp.Or(filled.Export, "your own list"), filled.Format, countWithNoun(filled.Rows, "row"),
 		c.tableCopy(filepath.Ext(c.table)), filled.Column, c.scale(filled))
+	c.printExample(filled.Example)
+	if filled.IsGuess {
+		fmt.Fprintf(c.out, "  Omitting -max for your own list is deprecated. If this cell is right, pass -max %v.\n",
+			cmp.Or(filled.Max, c.options.Points.Total()))
+	}
 	c.listRows(filled)
 	return nil
+}
+
+// printExample shows one student's cell, so that the teacher can check the scale before any work starts.
+func (c *gradedClass) printExample(e grade.ExampleCell) {
+	if e.Cell == "" {
+		return
+	}
+	meaning := fmt.Sprintf("which means %v %s", e.Grade, e.Unit)
+	if e.Unit == "" {
+		meaning = "in a unit that the table does not state"
+	}
+	total := c.options.Points.Total()
+	fmt.Fprintf(c.out, "  With %v of %v points, %s would get the cell %q, %s.\n",
+		total, total, e.Student, e.Cell, meaning)
 }
 
 // scale says how points become the table's grades.
 func (c *gradedClass) scale(filled *grade.Filled) string {
 	total := c.options.Points.Total()
 	if filled.Max == 0 {
-		return fmt.Sprintf("UNSCALED points out of %v, because the table names no maximum (-max sets one)", total)
+		return fmt.Sprintf("UNSCALED points out of %v, because tabraft found no maximum (-max sets one)", total)
 	}
 	return fmt.Sprintf("%v for the full %v points, as %s says", filled.Max, total, filled.MaxSource)
 }

@@ -73,6 +73,7 @@ func TestPlanListsSubmissionsAndWritesNothing(t *testing.T) {
 	for _, want := range []string{
 		"Found 1 submission", "Moodle", "Jane Doe (7): 0 points", "not used: notes.pdf", "nobody: stray.docx.",
 		`column "Grade", 50 for the full 100 points`, "-overwrite replaces them): Participant 7 Jane Doe (3)",
+		`With 100 of 100 points, Participant 7 Jane Doe would get the cell "50", which means 50 points.`,
 	} {
 		if status != exitOK || !strings.Contains(out, want) {
 			t.Fatalf("%s%s\nwant %s", out, errs, want)
@@ -80,6 +81,39 @@ func TestPlanListsSubmissionsAndWritesNothing(t *testing.T) {
 	}
 	if entries, err := os.ReadDir(dir); err != nil || len(entries) != 3 {
 		t.Error(entries, err)
+	}
+}
+
+func TestPlanShowsACellAndTheFlagThatMakesAGuessExplicit(t *testing.T) {
+	const blackboard = "Last Name,First Name,Username,Lab 3 [Total Pts: 40 Percentage] |5\nDoe,Jane,jd,\n"
+	for _, c := range []struct{ table, cell, max string }{
+		{blackboard, `"100", which means 100 percent.`, ""},
+		{"Name;Lab 3 (out of 7,5)\nJane Doe;\n", `"7,5", which means 7.5 points.`, "7.5"},
+		{"Name,Lab 3\nJane Doe,80%\n", `"100%", which means 100 percent.`, "100"},
+		{"Name,Lab 3\nJane Doe,\n", `"100", which means 100 points.`, "100"},
+	} {
+		dir := classFolder(t, map[string]string{"table.csv": c.table})
+		args := []string{"grade", "-plan", "-column", "Lab 3", "-table", filepath.Join(dir, "table.csv"), dir}
+		_, out, errs := lab(t, args...)
+		if !strings.Contains(out, c.cell) || strings.Contains(out, "pass -max "+c.max) != (c.max != "") {
+			t.Errorf("%s%s%s", c.table, out, errs)
+		}
+		if c.max == "" {
+			continue
+		}
+		_, out, errs = lab(t, append(args, "-max", c.max)...)
+		if !strings.Contains(out, c.cell) || strings.Contains(out, "deprecated") {
+			t.Errorf("with -max %s:\n%s%s%s", c.max, c.table, out, errs)
+		}
+	}
+}
+
+func TestUploadIsNotAdvisedForAPlatformWithoutAnImport(t *testing.T) {
+	const classroom = "Last Name,First Name,Email Address,Grade\nPoints,,,40\nDoe,Jane,jd@example.org,\n"
+	dir := classFolder(t, map[string]string{"table.csv": classroom})
+	_, out, errs := lab(t, "grade", "-table", filepath.Join(dir, "table.csv"), dir)
+	if strings.Contains(out, "Upload it") || !strings.Contains(out, "Google Classroom does not import") {
+		t.Errorf("%s%s", out, errs)
 	}
 }
 

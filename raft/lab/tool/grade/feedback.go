@@ -70,7 +70,7 @@ func addToZip(z *zip.Writer, name string, content []byte) error {
 // so the members' numbers are taken from the grading worksheet if there is one.
 func moodleFeedback(m *Scorecard, table *Filled) (names []string) {
 	numbers := []string{m.ID}
-	if table != nil && table.Platform == Moodle {
+	if table != nil && table.Export == MoodleWorksheet {
 		numbers = table.participants[m]
 	}
 	name := m.Name

@@ -20,8 +20,9 @@
 //	worker.go       drives a sandbox process and enforces time limits
 //	host.go         the sandbox process; disk.go is its file system
 //	write.go        writes the results; disclosure.go limits what students see, and feedback.go packs their pages
-//	table.go        fills a gradebook: grid.go and xlsx.go read it, layout.go finds columns, scale.go the maximum
-//	                grade, and match.go the students
+//	table.go        fills a gradebook: grid.go and xlsx.go read it, layout.go and people.go find its columns,
+//	                scale.go the maximum grade, and match.go the students; upload.go writes the file to import
+//	exports.go      the platforms' formats, whose headers are in headers.go; labels.go guesses for other tables
 //
 // gradescope.go, results.go and classroom50.go implement autograders, exam.go exams, and copies.go and similar.go
 // the checks for copied code.

@@ -37,14 +37,15 @@ type grid struct {
 	// sheet is the name of the sheet. It is empty for CSV, which has a separator instead.
 	sheet     string
 	separator byte
-	utf8      bool
+	// At most one of utf8 and utf16 is set. encode returns a text in that encoding, with the file's byte order mark.
+	utf8, utf16 bool
+	encode      func(text string) ([]byte, error)
 	// hasFormula reports whether a cell is computed.
 	hasFormula func(row, column int) bool
 	// isPercent reports whether a cell has a percent format or, in CSV, a value such as 82%.
 	isPercent func(row, column int) bool
-	// write returns the file's content with the edits applied. The edits must be sorted by row. For CSV, rows[:first]
-	// are dropped.
-	write func(first int, edits []edit) ([]byte, error)
+	// write returns the file's content with the edits applied. The edits must be sorted by row.
+	write func(edits []edit) ([]byte, error)
 }
 
 // An edit puts a grade into a cell.
@@ -52,6 +53,18 @@ type edit struct {
 	row, column int
 	points      float64
 	isPercent   bool // 50 points are written as 50%
+}
+
+// text returns the cell as a CSV file with the given separator has it.
+func (e edit) text(separator byte) string {
+	text := formatNumber(e.points)
+	if separator == ';' {
+		text = strings.ReplaceAll(text, ".", ",")
+	}
+	if e.isPercent {
+		text += "%"
+	}
+	return text
 }
 
 // readGrids returns the possible interpretations of a file. The students' names help to detect its encoding.
@@ -156,7 +169,8 @@ func (t *textFile) grid(separator byte) (*grid, error) {
 	}
 	spans := split(text, separator)
 	g := &grid{
-		format: "CSV", separator: separator, utf8: t.utf16 == nil && t.page == nil,
+		format: "CSV", separator: separator, utf8: t.utf16 == nil && t.page == nil, utf16: t.utf16 != nil,
+		encode:     t.encode,
 		hasFormula: func(_, _ int) bool { return false },
 	}
 	if t.page != nil {
@@ -176,17 +190,11 @@ func (t *textFile) grid(separator byte) (*grid, error) {
 		number, hasSign := strings.CutSuffix(g.rows[row][column], "%")
 		return hasSign && parseDecimal(normalize(number)) > 0
 	}
-	g.write = func(first int, edits []edit) ([]byte, error) {
+	g.write = func(edits []edit) ([]byte, error) {
 		var out strings.Builder
-		done := spans[first][0].from
+		done := 0
 		for _, e := range edits {
-			row, text := spans[e.row], formatNumber(e.points)
-			if separator == ';' {
-				text = strings.ReplaceAll(text, ".", ",")
-			}
-			if e.isPercent {
-				text += "%"
-			}
+			row, text := spans[e.row], e.text(separator)
 			cell := span{row[len(row)-1].to, row[len(row)-1].to}
 			if missing := e.column + 1 - len(row); missing > 0 { // the row ends before the column
 				text = strings.Repeat(string(separator), missing) + text
@@ -197,10 +205,15 @@ func (t *textFile) grid(separator byte) (*grid, error) {
 			done = cell.to
 		}
 		out.WriteString(t.text[done:])
-		text, err := cmp.Or(t.utf16, encoding.Nop).NewEncoder().String(out.String())
-		return []byte(t.bom + text), err
+		return t.encode(out.String())
 	}
 	return g, nil
+}
+
+// encode is the inverse of readText.
+func (t *textFile) encode(text string) ([]byte, error) {
+	text, err := cmp.Or(t.utf16, encoding.Nop).NewEncoder().String(text)
+	return []byte(t.bom + text), err
 }
 
 func (t *textFile) value(cell span) string {

@@ -11,8 +11,8 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// layout.go: detects a table's header, platform and grade column. Columns are identified by name, never
-// by position, because teachers reorder them.
+// layout.go: finds a table's header, format and grade column. Columns are identified by name, never by position,
+// because teachers reorder them.
 
 // A table is a grid whose layout is known.
 type table struct {
@@ -23,13 +23,16 @@ type table struct {
 	target    int      // the column for the grades
 	maxGrade  float64  // the maximum grade in the target column, or 0 if the table states none
 	maxSource string   // where maxGrade was read
-	inPercent bool     // the students' grades are shown as percentages
+	unit      Unit
+	// hasPercentCells is set if the grades in a teacher's own list have a percent sign or format.
+	hasPercentCells bool
 
-	platform Platform // empty for a teacher's own list
-	// id is the index of the column with the platform's student number or login, or -1. names has the indexes of the
-	// columns that together form a student's name, if any.
-	id    int
-	names []int
+	export *export // nil for a teacher's own list
+	// id is the index of the column with the number or login that platform also puts into the names of submissions, or
+	// -1. names has the indexes of the columns that together form a student's name, if any.
+	platform Platform
+	id       int
+	names    []int
 	// identifying lists the columns that may identify a student, and teams the columns that may name a team.
 	identifying, teams []int
 	repository         int // the column with the name of a Git repository, or -1
@@ -62,43 +65,17 @@ func readTable(file []byte, o TableOptions, all []*Scorecard) (*table, error) {
 			t.people = append(t.people, i)
 		}
 	}
-	t.findPlatform(all)
+	t.export = findExport(t, all)
+	t.findStudents(all)
 	if t.target, err = t.findTarget(o.Column); err != nil {
 		return nil, err
 	}
 	t.findPeople(names)
 	t.preferOwnColumns(all)
-	found, _ := t.match(all)
-	for i, m := range found {
-		t.inPercent = t.inPercent || m != nil && t.showsPercent(t.people[i])
+	if t.export != nil {
+		return t, t.scaleFromExport(o.Max)
 	}
-	maxRow, unclear := t.takeMaxRow(names)
-	if unclear != nil && o.Max == 0 {
-		return nil, unclear
-	}
-	if t.isExport() && t.platform != Blackboard {
-		// Rows without an ID are totals or, at the top of Canvas's table, a translated "Points Possible" row.
-		isOther := func(i int) bool { return !strings.ContainsAny(t.values(i)[t.id], digits) }
-		for _, i := range t.people {
-			if !isOther(i) {
-				break
-			}
-			if t.platform == Canvas && maxRow == nil && parseDecimal(t.values(i)[t.target]) > 0 {
-				maxRow = t.values(i)
-			}
-		}
-		t.people = slices.DeleteFunc(t.people, isOther)
-	}
-	if t.maxGrade, t.maxSource = o.Max, "-max"; t.maxGrade == 0 {
-		t.maxGrade, t.maxSource, err = t.findScale(maxRow)
-	}
-	// A row without a submission may hold a weight, so its percentage never overrides a maximum in points.
-	if o.Max == 0 && err == nil && (t.maxGrade == 0 || percentTitle.MatchString(t.head[t.target]) && t.maxGrade == 100) &&
-		slices.ContainsFunc(t.people, t.showsPercent) {
-		t.inPercent = true
-		t.maxGrade, t.maxSource, err = t.findScale(maxRow)
-	}
-	return t, err
+	return t, t.scaleFromLabels(o.Max, all, names)
 }
 
 // chooseGrid picks, among the interpretations of a file (one per CSV separator or sheet), the grid with the most
@@ -150,8 +127,12 @@ func findHeader(g *grid, column string) (best *table, bestRank int) {
 		if rank < 2 || 2*rank < widest {
 			continue
 		}
+		t.export = findExport(t, nil)
 		if column != "" && len(t.columnsNamed(column)) > 0 || column == "" && slices.ContainsFunc(t.head, isGradeName) {
 			rank += targetBonus
+		}
+		if t.export != nil { // a row below may look like a header too, as Google Classroom's Points does
+			return t, rank
 		}
 		// In a tie, the earlier row is a title, unless it names the students' column.
 		if rank > bestRank || rank == bestRank && rank >= targetBonus && !slices.Equal(t.head, best.head) &&
@@ -208,125 +189,66 @@ func (t *table) matching(pattern *regexp.Regexp) (found []int) {
 	return found
 }
 
-// numberPattern is a regular expression that captures a number, with optional thousands separators.
-const numberPattern = `(\d+(?:[ '’]\d{3}\b)*(?:[.,]\d+)*)`
+// has reports whether a pattern matches the name of any column.
+func (t *table) has(pattern *regexp.Regexp) bool { return len(t.matching(pattern)) > 0 }
 
-// These patterns recognize column names in several languages.
 var (
+	// gradeName matches the title of the column that gets the grades if the teacher names none. It lacks "Note" and
+	// "nota", which mean "grade" in a Moodle table, but may head a column of remarks in a teacher's own list.
 	gradeName = regexp.MustCompile(`(?i)^(grade|marks?|points|score|punkte|bewertung|calificación|valutazione|voto|` +
 		`avaliação|beoordeling|cijfer|ocena|známka|оценка|评分|成绩|成績|評定|評点)( ?[(\[/].*)?$`)
-	// "Note" and "nota" mean "grade" in a Moodle table, but may head a column of remarks in a teacher's own list.
-	moodleGradeName = regexp.MustCompile(`(?i)^(note|nota)$`)
-	maxColumnName   = regexp.MustCompile(`(?i)(^| )(max(\b|im)|máx|massim|maksym|bestwert|nejvyšší|макс|最高|最大|` +
-		`out of$|points (available|possible)$|possible points$)`)
-	personName = regexp.MustCompile(`(?i)name|^(student|first|last|given|family)$|nom\b|nombre|apellido|nome|naam|` +
-		`jméno|имя|фамилия|姓|名`)
-	firstName = regexp.MustCompile(`(?i)^(first|given|fore|vor) ?(names?)?$|^(prénom|nombre|nome|voornaam|имя|名)$`)
-	lastName  = regexp.MustCompile(`(?i)^(last|family|sur|nach|familien) ?(name)?$|` +
-		`^(nom( de famille)?|apellidos?|apellido\(s\)|cognome|achternaam|фамилия|姓)$`)
-	loginName = regexp.MustCompile(`(?i)user|login|benutzer|account|mail|github|\b(net|s|uni)?id\b|identi|number|` +
-		`matr|kerb|repo`)
-	teamName          = regexp.MustCompile(`(?i)team|group|grupp|grupo|groep|skupina|группа`)
-	otherPersonColumn = regexp.MustCompile(`(?i)partner|tutor|\bta\b|grader|marker|advis|supervis|betreu|instructor|` +
-		`review|mentor|buddy|mates?\b|^(assignment|course) (name|id|url)$`)
-	// plainWord matches the further words in titles of a student's own columns, such as "Full name".
-	plainWord = regexp.MustCompile(`^(students|full|middle|preferred|legal|display|e|ad+ress?e?|no|nr|handle|of|de|` +
-		`famille|complet.?|vollständiger|campus|university|school|sis|net|roster|project|lab)$`)
-	canvasStudent  = regexp.MustCompile(`(?i)^student( name)?$`)
-	canvasID       = regexp.MustCompile(`(?i)^id$`)
-	canvasSection  = regexp.MustCompile(`(?i)^(section|sis .* id)$`)
-	canvasIdentity = regexp.MustCompile(`(?i)^(student( name)?|(last|first) ?name|(sis .* |integration )?id|` +
-		`root account|section)$`)
-	repository = regexp.MustCompile(`(?i)^(student )?repo(sitory)?( name)?$`)
-	username   = regexp.MustCompile(`(?i)^(user ?name|benutzername|nom d.utilisateur|` +
-		`nombre de usuario|gebruikersnaam)$`)
-
-	// maxRowLabel matches the label of the row with each column's maximum grade, as in Canvas.
-	maxRowLabel = regexp.MustCompile(`(?i)^(points possible|possible points|out of|` +
-		`max(imum|[.:])|max(imum|\.)? (points|score|grade)):?$`)
-	// blackboardMax captures the maximum in a column's name: Lab 3 [Total Pts: 100 Score] |2730988
-	blackboardMax = regexp.MustCompile(`\[[^][]*?` + numberPattern + `[^][]*\] ?\|\d+$`)
-	// ownListMax captures the maximum in Lab 3 (out of 50), Lab 3 /50, Lab 3 (max. 50) and Lab 3 (50 points).
-	ownListMax = regexp.MustCompile(`(?i)(?:out of |[ (\[]/ ?|max\.?:? ?)` + numberPattern + `|` +
-		`[(\[]` + numberPattern + ` ?(?:points|pts|punkte|marks)`)
-	// columnSuffix matches the ID that Canvas and Blackboard append to a column's title.
-	columnSuffix = regexp.MustCompile(` ?(\(\d+\)|\[.*\] ?\|\d+)$`)
-	// participant is Moodle's identifier of a student: Participant 123
-	participant = regexp.MustCompile(`^(\D+?) ?(\d+)$`)
+	// numberSuffix matches a number in parentheses at the end of a title.
+	numberSuffix = regexp.MustCompile(` ?\(\d+\)$`)
 )
 
 func isGradeName(name string) bool {
 	return gradeName.MatchString(name) || moodleGradeName.MatchString(name)
 }
 
-// findPlatform detects which platform exported the table, and sets t.platform and t.id.
-func (t *table) findPlatform(all []*Scorecard) {
-	students, ids := t.matching(canvasStudent), t.matching(canvasID)
-	switch {
-	case len(ids) == 1 && len(t.matching(lastName)) == 1 && len(t.matching(canvasSection)) > 0 &&
-		slices.ContainsFunc(t.head, columnSuffix.MatchString): // first and last names are in separate columns
-		t.platform, t.id = Canvas, ids[0]
-	case len(students) == 1 && len(ids) == 1:
-		t.platform, t.id, t.names = Canvas, ids[0], students
-	case len(t.head) > 3 && len(t.matching(blackboardMax)) > 0:
-		// If the header's language is unknown, assume that the username is in its default column.
-		t.platform, t.id = Blackboard, append(t.matching(username), 2)[0]
-	default:
-		for at := range t.head {
-			if t.hasParticipants(at, all) {
-				t.platform, t.id = Moodle, at
-				return
-			}
-		}
-	}
-}
-
-// isExport reports whether the table was exported by a platform. The columns Student and ID alone do not prove that it
-// is from Canvas, because a teacher's own list may have them too.
-func (t *table) isExport() bool {
-	return t.platform != "" && (t.platform != Canvas || slices.ContainsFunc(t.head, columnSuffix.MatchString))
-}
-
-// hasParticipants reports whether a column holds Moodle's identifiers, such as "Participant 123". If the word is in an
-// unknown language, one of the numbers must also be the ID of a Moodle submission.
-func (t *table) hasParticipants(at int, all []*Scorecard) bool {
-	labels, known := map[string]int{}, false
-	for _, cell := range t.column(at) {
-		if m := participant.FindStringSubmatch(cell); m != nil && !teamName.MatchString(t.head[at]) {
-			labels[m[1]]++
-			known = known || isParticipant(m[1]) || len(m[1]) > 3 && slices.ContainsFunc(all, func(one *Scorecard) bool {
-				return one.platform == Moodle && one.ID == m[2]
-			})
-		}
-	}
-	for _, rows := range labels {
-		if known && 2*rows >= len(t.people) { // half is enough, because teachers add rows with totals
-			return true
-		}
-	}
-	return false
-}
-
-// columnsNamed returns the columns that the -column flag selects: the columns with exactly that title or, if there are
-// none, the columns whose titles begin with it.
+// columnsNamed returns the columns that the -column flag selects: the columns with exactly that title or assignment or,
+// if there are none, those that begin with it.
 func (t *table) columnsNamed(column string) []int {
-	var exact, begun []int
 	column = strings.ToLower(normalize(column))
-	for i, name := range t.head {
-		name = strings.ToLower(name)
-		rest, begins := strings.CutPrefix(name, column)
-		isDigit := func(s string) bool { return s != "" && s[0] >= '0' && s[0] <= '9' }
-		switch {
-		case name == column || columnSuffix.ReplaceAllString(name, "") == column:
-			exact = append(exact, i)
-		case begins && column != "" && !(isDigit(column[len(column)-1:]) && isDigit(rest)): // Lab 1 is not Lab 10
-			begun = append(begun, i)
+	isDigit := func(s string) bool { return s != "" && s[0] >= '0' && s[0] <= '9' }
+	is := func(name string) bool { return strings.ToLower(name) == column }
+	begins := func(name string) bool {
+		rest, ok := strings.CutPrefix(strings.ToLower(name), column)
+		return ok && column != "" && !(isDigit(column[len(column)-1:]) && isDigit(rest)) // Lab 1 is not Lab 10
+	}
+	var exact, begun []int
+	for at, title := range t.head {
+		names := append([]string{title, numberSuffix.ReplaceAllString(title, "")}, t.assignmentNames(at)...)
+		if slices.ContainsFunc(names, is) {
+			exact = append(exact, at)
+		} else if slices.ContainsFunc(names, begins) {
+			begun = append(begun, at)
 		}
 	}
 	if len(exact) > 0 {
-		return exact
+		return t.preferGrades(exact)
 	}
-	return begun
+	return t.preferGrades(begun)
+}
+
+// preferGrades narrows the columns of one assignment down to the one with its grades. It returns any other columns as
+// they are.
+func (t *table) preferGrades(columns []int) []int {
+	var assignment string
+	var preferred []int
+	for _, at := range columns {
+		names := t.assignmentNames(at)
+		if names == nil || assignment != "" && names[0] != assignment {
+			return columns
+		}
+		assignment = names[0]
+		if t.head[at] == assignment || t.export.preferred != nil && t.export.preferred.MatchString(t.head[at]) {
+			preferred = append(preferred, at)
+		}
+	}
+	if len(preferred) == 0 {
+		return columns
+	}
+	return preferred
 }
 
 // findTarget returns the column for the grades.
@@ -336,13 +258,7 @@ func (t *table) findTarget(column string) (int, error) {
 	case column != "":
 		found = t.columnsNamed(column)
 	case t.platform == Moodle && len(found) == 0:
-		found = t.matching(moodleGradeName)
-		// If the header's language is unknown, the grade column is the empty column before the maximum grade.
-		for at := 1; at < len(t.head) && len(t.matching(moodleGradeName)) == 0; at++ {
-			if t.isMoodleMax(at) && len(t.column(at-1)) == 0 {
-				found = append(found, at-1)
-			}
-		}
+		found = t.moodleGradeColumns()
 	}
 	if len(found) == 1 {
 		return found[0], nil
@@ -352,104 +268,4 @@ func (t *table) findTarget(column string) (int, error) {
 		ask = fmt.Sprintf("%d columns fit -column %q. The columns are", len(found), column)
 	}
 	return 0, fmt.Errorf("%s: %s", ask, strings.Join(t.head, " | "))
-}
-
-var twoDecimals = regexp.MustCompile(`^\d+[.,]\d\d$`)
-
-// isMoodleMax reports whether a column looks like Moodle's maximum grade: the same number in every row, with two
-// decimals.
-func (t *table) isMoodleMax(at int) bool {
-	cells := slices.Compact(t.column(at))
-	return len(cells) == 1 && twoDecimals.MatchString(cells[0])
-}
-
-// findPeople finds the columns that identify students and teams, and sets t.names, t.identifying and t.teams.
-func (t *table) findPeople(submitted []string) {
-	others := append(t.matching(otherPersonColumn), t.target)
-	except := func(columns, without []int) []int {
-		return slices.DeleteFunc(columns, func(at int) bool { return slices.Contains(without, at) })
-	}
-	t.teams = except(t.matching(teamName), others)
-	t.repository = append(t.matching(repository), -1)[0]
-	logins := except(t.matching(loginName), others)
-	names := except(except(except(t.matching(personName), others), t.teams), logins)
-	first, last := t.matching(firstName), t.matching(lastName)
-	switch {
-	case t.names != nil:
-	case len(first) == 1 && len(last) == 1:
-		t.names = []int{min(first[0], last[0]), max(first[0], last[0])}
-	case t.platform == Blackboard:
-		t.names = []int{0, 1}
-	case len(names) == 1:
-		t.names = names
-	case t.platform == Moodle && t.id+1 < len(t.head) && !slices.Contains(t.teams, t.id+1):
-		t.names = []int{t.id + 1}
-	}
-	t.identifying = slices.Sorted(slices.Values(slices.Concat(names, logins)))
-	everything := make([]int, len(t.head))
-	for at := range everything {
-		everything[at] = at
-	}
-	// Columns with unknown titles count only if the known ones name no submission, because a note can be a name too.
-	if len(names) == 0 && !t.hasAnyName(logins, submitted) {
-		t.identifying = except(slices.Clone(everything), slices.Concat(others, t.teams))
-	}
-	if t.platform == Moodle && len(t.teams) == 0 && !t.hasAnyName(t.names, submitted) {
-		t.teams = except(everything, slices.Concat(others, t.names, []int{t.id}))
-	}
-}
-
-// preferOwnColumns drops the columns that may be about somebody else, such as "Proctor name", unless the remaining
-// ones match no submission. A student has many logins, so "Forum login" stays if it agrees with the remaining ones.
-func (t *table) preferOwnColumns(all []*Scorecard) {
-	qualifies := func(word string) bool {
-		return !slices.ContainsFunc([]*regexp.Regexp{personName, loginName, teamName, plainWord},
-			func(known *regexp.Regexp) bool { return known.MatchString(word) })
-	}
-	own := func(columns []int) []int {
-		return slices.DeleteFunc(slices.Clone(columns), func(at int) bool {
-			return slices.ContainsFunc(words(t.head[at]), qualifies)
-		})
-	}
-	narrow := *t
-	if narrow.identifying = own(t.identifying); !t.isExport() {
-		narrow.names, narrow.teams = own(t.names), own(t.teams)
-	}
-	found, _ := narrow.match(all)
-	if !slices.ContainsFunc(found, func(m *Scorecard) bool { return m != nil }) {
-		return
-	}
-	t.names, t.teams = narrow.names, narrow.teams
-	t.identifying = slices.DeleteFunc(t.identifying, func(at int) bool {
-		return !slices.Contains(narrow.identifying, at) &&
-			(!slices.Contains(t.matching(loginName), at) || t.contradicts(at, found, all))
-	})
-}
-
-// contradicts reports whether a column is ambiguous, or pairs a row or a submission differently than found does.
-func (t *table) contradicts(at int, found, all []*Scorecard) bool {
-	alone := table{grid: t.grid, head: t.head, people: t.people, id: -1, repository: -1, identifying: []int{at}}
-	named, doubts := alone.match(all)
-	for i, m := range named {
-		if len(doubts[i]) > 0 || m != nil && m != found[i] && (found[i] != nil || slices.Contains(found, m)) {
-			return true
-		}
-	}
-	return false
-}
-
-// hasAnyName reports whether a cell in one of the columns is one of the names.
-func (t *table) hasAnyName(columns []int, names []string) bool {
-	split := make([][]string, len(names))
-	for i, name := range names {
-		split[i] = words(name)
-	}
-	for _, at := range columns {
-		for _, cell := range t.column(at) {
-			if own := words(cell); slices.ContainsFunc(split, func(name []string) bool { return sameName(own, name) }) {
-				return true
-			}
-		}
-	}
-	return false
 }

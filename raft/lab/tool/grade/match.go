@@ -65,9 +65,10 @@ func (t *table) rowKeys(row int) (l rowKeys) {
 		if len(t.names) == 0 && slices.Contains(t.identifying, at-1) {
 			l.names = append(l.names, words(values[at-1]+" "+values[at]))
 		}
-		if values[at] != "" && loginName.MatchString(strings.ReplaceAll(t.head[at], "_", " ")) {
-			local, _, _ := strings.Cut(values[at], "@")
-			l.logins = append(l.logins, values[at], strings.TrimSuffix(local, ".0"))
+		login := strings.TrimPrefix(values[at], "#") // Brightspace marks its keys, so that Excel leaves them alone
+		if login != "" && t.isLogin(at) {
+			local, _, _ := strings.Cut(login, "@")
+			l.logins = append(l.logins, login, strings.TrimSuffix(local, ".0"))
 		}
 	}
 	if t.repository >= 0 {
@@ -95,6 +96,10 @@ func (t *table) quality(l rowKeys, p person, ids map[string]bool) matchQuality {
 	is := func(name []string) bool { return sameName(name, p.name) }
 	name, hasNumber := is(l.name), p.ID != ""
 	switch {
+	case p.platform == brightspace:
+		if how := brightspaceQuality(l, p); how != noMatch {
+			return how
+		}
 	case p.platform != "" && p.platform != t.platform, t.platform == "":
 	case t.platform == Moodle:
 		// A Moodle row has an identifier such as "Participant 123" and, unless grading is anonymous, the student's
@@ -132,6 +137,27 @@ func (t *table) quality(l rowKeys, p person, ids map[string]bool) matchQuality {
 		return byName
 	case slices.ContainsFunc(p.logins, isPadded):
 		return doubtful
+	}
+	return noMatch
+}
+
+// brightspaceQuality compares a row with a name in Brightspace's download that has more than the student's name, as in
+// "jdoe Jane Doe", "N0123456 - Jane Doe" and "Team A - Jane Doe". The download's IDs are in no export.
+func brightspaceQuality(l rowKeys, p person) matchQuality {
+	first, last, hasTwoParts := strings.Cut(p.Name, " - ")
+	if !hasTwoParts {
+		first, last, _ = strings.Cut(p.Name, " ")
+	}
+	isTeam := slices.ContainsFunc(l.teams, func(team []string) bool { return sameName(team, words(first)) })
+	isLogin := slices.ContainsFunc(l.logins, func(login string) bool { return strings.EqualFold(login, first) })
+	isName := sameName(l.name, words(last))
+	switch {
+	case hasTwoParts && isTeam:
+		return certain
+	case isLogin && (isName || strings.ContainsAny(first, digits)): // the login ann may not be Ann Lee's
+		return byLogin
+	case hasTwoParts && isName:
+		return byName
 	}
 	return noMatch
 }

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"go.yaml.in/yaml/v3"
 
@@ -27,11 +28,13 @@ type Platform string
 
 // The supported platforms. Folders means no known platform: each folder or archive is named after a student.
 const (
-	Moodle     Platform = "Moodle"
-	Canvas     Platform = "Canvas"
-	Blackboard Platform = "Blackboard"
-	gradescope Platform = "Gradescope"
-	Folders    Platform = "folders and archives by name"
+	Moodle          Platform = "Moodle"
+	Canvas          Platform = "Canvas"
+	Blackboard      Platform = "Blackboard"
+	brightspace     Platform = "Brightspace"
+	googleClassroom Platform = "Google Classroom"
+	gradescope      Platform = "Gradescope"
+	Folders         Platform = "folders and archives by name"
 )
 
 var (
@@ -40,6 +43,10 @@ var (
 	moodleName = regexp.MustCompile(`^(.+?)(?:_(\d+))?_assignsubmission_[a-z]+_?(.*)$`)
 	// Lab 3_janedoe_attempt_2026-03-01-23-10-05_raft.zip. A receipt has only .txt after the time.
 	blackboardName = regexp.MustCompile(`^.*_([^_]+)_attempt_(\d{4}(?:-\d\d){5})(?:_(.+)|\.txt)$`)
+	// 397063-2557369 - Jane Doe - Sep 24, 2026 926 PM is a folder, or is followed by " - " and a file's name. The
+	// numbers are those of the student or team, and of the assignment.
+	brightspaceName = regexp.MustCompile(`^(\d+)-\d+ - (.+?) ?- ` +
+		`([^-]*20\d\d,? \d[^-]*?|20\d\d-\d\d-\d\d[^-]*?)(?: - (.+))?$`)
 	// LATE_anon_aB3dE_456_raft.zip, with anonymous grading
 	canvasAnonymous = regexp.MustCompile(`^(LATE_)?(anon_([0-9A-Za-z]+))_(?:(\d+)_(.+)|((?:link|text)\.html))$`)
 	// doejane_LATE_123_link.html is a submitted URL, and ..._text.html a submitted text
@@ -50,45 +57,109 @@ var (
 
 // recognize returns a one-part submission for each entry of a folder whose name follows a platform's scheme.
 func recognize(dir string, entries []os.DirEntry) (map[string]*Submission, error) {
-	found, err := gradescopeSubmissions(dir)
-	if err != nil {
-		return nil, err
-	}
-	logins := receipts(dir, entries)
-	var others []string
+	var names []string
 	for _, e := range entries {
-		name := e.Name()
+		names = append(names, e.Name())
+	}
+	all := map[string]*Submission{}
+	for _, e := range slices.Backward(exports) {
+		if e.submissions == nil {
+			continue
+		}
+		found, err := e.submissions(dir, names)
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(all, found)
+		names = slices.DeleteFunc(names, func(name string) bool { return found[name] != nil })
+	}
+	return all, nil
+}
+
+func moodleSubmissions(_ string, names []string) (map[string]*Submission, error) {
+	found := map[string]*Submission{}
+	for _, name := range names {
 		if m := moodleName.FindStringSubmatch(name); m != nil {
 			found[name] = newSubmission(Moodle, m[1], m[2], part{name: cmp.Or(m[3], name)})
-		} else if m := blackboardName.FindStringSubmatch(name); m != nil {
-			login := m[1]
-			for longer := range logins { // a login may have underscores
-				if strings.Contains(name, "_"+longer+"_attempt_") && len(longer) > len(login) {
-					login = longer
-				}
-			}
-			p := part{name: cmp.Or(m[3], "the text of the submission"), attempt: m[2], receipt: m[3] == ""}
-			found[name] = newSubmission(Blackboard, cmp.Or(logins[login], login), login, p)
-			found[name].logins = [][]string{{login}}
-		} else if m := canvasAnonymous.FindStringSubmatch(name); m != nil {
-			found[name] = newSubmission(Canvas, m[2], m[3], part{name: m[5] + m[6], fileID: m[4]})
-			found[name].Late, found[name].anonymous = m[1] != "", true
-		} else if found[name] == nil {
-			others = append(others, name)
 		}
 	}
-	maps.Copy(found, canvasSubmissions(others))
 	return found, nil
+}
+
+func blackboardSubmissions(dir string, names []string) (map[string]*Submission, error) {
+	found, logins := map[string]*Submission{}, receipts(dir, names)
+	for _, name := range names {
+		m := blackboardName.FindStringSubmatch(name)
+		if m == nil {
+			continue
+		}
+		login := m[1]
+		for longer := range logins { // a login may have underscores
+			if strings.Contains(name, "_"+longer+"_attempt_") && len(longer) > len(login) {
+				login = longer
+			}
+		}
+		p := part{name: cmp.Or(m[3], "the text of the submission"), attempt: m[2], receipt: m[3] == ""}
+		found[name] = newSubmission(Blackboard, cmp.Or(logins[login], login), login, p)
+		found[name].logins = [][]string{{login}}
+	}
+	return found, nil
+}
+
+// brightspaceSubmissions orders a student's attempts only if it can read every date, which is in the teacher's
+// language. Otherwise the teacher chooses among them.
+func brightspaceSubmissions(_ string, names []string) (map[string]*Submission, error) {
+	found, isOrdered := map[string]*Submission{}, true
+	for _, name := range names {
+		if m := brightspaceName.FindStringSubmatch(name); m != nil {
+			p := part{name: cmp.Or(m[4], name), attempt: brightspaceTime(submission.Stem(m[3]))}
+			found[name] = newSubmission(brightspace, m[2], m[1], p)
+			isOrdered = isOrdered && p.attempt != ""
+		}
+	}
+	if !isOrdered {
+		for _, s := range found {
+			s.parts[0].attempt = ""
+		}
+	}
+	return found, nil
+}
+
+// clockTime matches a time of day that has lost its colon in a file name: 926 PM.
+var clockTime = regexp.MustCompile(` (\d?\d)[:_]?(\d\d)( [AP]M)?$`)
+
+// brightspaceTime returns a sortable form of a date and time in English, or "".
+func brightspaceTime(text string) string {
+	text = clockTime.ReplaceAllString(strings.ReplaceAll(normalize(text), ",", ""), " $1:$2$3")
+	for _, day := range []string{"Jan 2 2006", "January 2 2006", "2 Jan 2006", "2 January 2006", time.DateOnly} {
+		for _, clock := range []string{" 3:04 PM", " 15:04"} {
+			if at, err := time.Parse(day+clock, text); err == nil {
+				return at.Format("2006-01-02-15-04")
+			}
+		}
+	}
+	return ""
 }
 
 func newSubmission(platform Platform, name, id string, p part) *Submission {
 	return &Submission{Identity: Identity{Name: cmp.Or(name, id), ID: id, platform: platform}, parts: []part{p}}
 }
 
-// canvasSubmissions returns a submission for each file name in Canvas's scheme. A name can be parsed in several ways if
-// the team's name or the uploaded file's name also has numbers between underscores. Canvas numbers files sequentially,
-// so this picks the parse whose file ID is closest to the file IDs in the unambiguous names.
-func canvasSubmissions(names []string) map[string]*Submission {
+func canvasSubmissions(_ string, names []string) (map[string]*Submission, error) {
+	found := canvasNamed(slices.DeleteFunc(slices.Clone(names), canvasAnonymous.MatchString))
+	for _, name := range names {
+		if m := canvasAnonymous.FindStringSubmatch(name); m != nil {
+			found[name] = newSubmission(Canvas, m[2], m[3], part{name: m[5] + m[6], fileID: m[4]})
+			found[name].Late, found[name].anonymous = m[1] != "", true
+		}
+	}
+	return found, nil
+}
+
+// canvasNamed returns a submission for each file name in Canvas's scheme. A name can be parsed in several ways if the
+// team's name or the uploaded file's name also has numbers between underscores. Canvas numbers files sequentially, so
+// this picks the parse whose file ID is closest to the file IDs in the unambiguous names.
+func canvasNamed(names []string) map[string]*Submission {
 	readings := map[string][]*Submission{}
 	var typical []float64
 	for _, name := range names {
@@ -159,13 +230,13 @@ func magnitude(number string) float64 {
 var receipt = regexp.MustCompile(`^[^:]+:\s*(.+) \((.+)\)\s*(?:\n|$)`)
 
 // receipts returns the names of Blackboard's students by their logins.
-func receipts(dir string, entries []os.DirEntry) map[string]string {
+func receipts(dir string, entries []string) map[string]string {
 	names := map[string]string{}
-	for _, e := range entries {
-		if m := blackboardName.FindStringSubmatch(e.Name()); m == nil || m[3] != "" {
+	for _, entry := range entries {
+		if m := blackboardName.FindStringSubmatch(entry); m == nil || m[3] != "" {
 			continue
 		}
-		file, _ := ReadFile(filepath.Join(dir, e.Name()), maxSmallFile) // on error, the login serves as the name
+		file, _ := ReadFile(filepath.Join(dir, entry), maxSmallFile) // on error, the login serves as the name
 		text, _ := input.Text(file)
 		if m := receipt.FindStringSubmatch(text); m != nil {
 			names[m[2]] = m[1]
@@ -189,7 +260,7 @@ func (s *rubyString) UnmarshalYAML(n *yaml.Node) error {
 
 // gradescopeSubmissions returns the submissions in a Gradescope download, by folder name. For any other download it
 // returns an empty map.
-func gradescopeSubmissions(dir string) (map[string]*Submission, error) {
+func gradescopeSubmissions(dir string, _ []string) (map[string]*Submission, error) {
 	found := map[string]*Submission{}
 	text, err := ReadFile(filepath.Join(dir, gradescopeMetadata), 1<<30) // large, because it has every attempt
 	if errors.Is(err, fs.ErrNotExist) {

@@ -1,8 +1,7 @@
 package grade
 
 import (
-	"bytes"
-	"encoding/csv"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -26,17 +25,21 @@ type TableOptions struct {
 
 // Filled is a table with grades, and a summary of the changes for the teacher.
 type Filled struct {
-	// Table is the filled file, in its original format. If the file is a platform's export that was saved as a
-	// workbook, CSV has the same table in a form that the platform accepts.
+	// Table is the filled file. If IsUpload is set, it has only what the platform needs to import the new grades. A
+	// workbook stays whole, and CSV is then the file to import.
 	Table, CSV []byte
-	// Platform is empty for a teacher's own list. Format describes the file.
-	Platform Platform
-	Format   string
+	IsUpload   bool
+	// Platform and Export, the name of its format, are empty for a teacher's own list. Format describes the file.
+	Platform       Platform
+	Export, Format string
 	// Column is the name of the filled column, and Max its grade for full points, or 0 if points are not scaled.
 	Column string
 	Max    float64
-	// MaxSource says where Max was read.
+	// MaxSource says where Max was read. IsGuess is set if Max, or its absence, is a guess from a list's labels.
 	MaxSource string
+	IsGuess   bool
+	// Example shows what a student would get for full points.
+	Example ExampleCell
 	// Rows is the number of students in the table, and Written the number of cells that were changed.
 	Rows, Written int
 	// Missing lists the students without a submission, and Unknown the submissions without a row.
@@ -50,16 +53,26 @@ type Filled struct {
 	participants map[*Scorecard][]string // the numbers of Moodle's rows that belong to a submission
 }
 
-// FillTable writes each student's grade into a column. If the table states a maximum grade, as those of Moodle, Canvas
-// and Blackboard do, the points are scaled to it.
+// An ExampleCell is the cell of one student with full points. It is empty if no row matches a submission.
+type ExampleCell struct {
+	Student, Cell string
+	// Grade is the number in Cell.
+	Grade float64
+	Unit  Unit
+}
+
+// FillTable writes each student's grade into a column. The points are scaled to the column's maximum grade.
 func FillTable(file []byte, o TableOptions, all []*Scorecard) (*Filled, error) {
 	t, err := readTable(file, o, all)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrTable, err)
 	}
 	f := &Filled{
-		Platform: t.platform, Format: t.format, Column: t.head[t.target], Max: t.maxGrade, Rows: len(t.people),
-		MaxSource: t.maxSource, participants: map[*Scorecard][]string{},
+		Format: t.format, Column: t.head[t.target], Max: t.maxGrade, Rows: len(t.people), MaxSource: t.maxSource,
+		IsGuess: t.export == nil && o.Max == 0, participants: map[*Scorecard][]string{},
+	}
+	if t.export != nil {
+		f.Platform, f.Export, f.IsUpload = t.export.platform, t.export.name, t.export.upload != nil
 	}
 	var edits []edit
 	used := map[*Scorecard]bool{}
@@ -69,7 +82,8 @@ func FillTable(file []byte, o TableOptions, all []*Scorecard) (*Filled, error) {
 		var perhaps []string
 		for _, m := range doubts[i] {
 			name := m.Name
-			if m.ID != "" && slices.ContainsFunc(all, func(other *Scorecard) bool { return other != m && other.Name == name }) {
+			isNamesake := func(other *Scorecard) bool { return other != m && other.Name == m.Name }
+			if m.ID != "" && slices.ContainsFunc(all, isNamesake) {
 				name += " " + m.ID
 			}
 			used[m], perhaps = true, append(perhaps, name)
@@ -83,11 +97,15 @@ func FillTable(file []byte, o TableOptions, all []*Scorecard) (*Filled, error) {
 			used[m], f.Doubts = true, append(f.Doubts, who+" (the row has more cells than the header)")
 		default:
 			used[m] = true
-			if t.platform == Moodle {
+			if f.Export == MoodleWorksheet {
 				id := t.values(row)[t.id]
 				f.participants[m] = append(f.participants[m], id[len(strings.TrimRight(id, digits)):])
 			}
-			edits = append(edits, f.fill(t, row, m, o.Overwrite)...)
+			changed := f.fill(t, row, m, o.Overwrite)
+			if len(edits) == 0 && (len(changed) > 0 || f.Example.Cell == "") { // prefer a cell that gets a grade
+				f.Example = t.example(row, m)
+			}
+			edits = append(edits, changed...)
 		}
 	}
 	for _, m := range all {
@@ -96,8 +114,12 @@ func FillTable(file []byte, o TableOptions, all []*Scorecard) (*Filled, error) {
 		}
 	}
 	if len(all) > 0 && len(used) == 0 {
-		return nil, fmt.Errorf("%w: none of its %d rows has the name or login of a submission, such as %q",
-			ErrTable, len(t.people), all[0].Name)
+		advice := ""
+		if t.export != nil && t.export.unmatched != "" {
+			advice = ": " + t.export.unmatched
+		}
+		return nil, fmt.Errorf("%w: none of its %d rows has the name or login of a submission, such as %q%s",
+			ErrTable, len(t.people), all[0].Name, advice)
 	}
 	f.Written = len(edits)
 	return f, f.write(t, edits)
@@ -123,7 +145,7 @@ func (f *Filled) fill(t *table, row int, m *Scorecard, overwrite bool) []edit {
 	case slices.Contains(placeholders, strings.ToLower(old)):
 	case strings.EqualFold(old, "EX"): // excused
 		return nil
-	case parseDecimal(strings.TrimRight(old, " %")) == points && strings.Trim(old, digits+".,% ") == "":
+	case t.isSameGrade(old, points):
 		return nil
 	case overwrite:
 		f.Replaced = append(f.Replaced, both)
@@ -131,7 +153,33 @@ func (f *Filled) fill(t *table, row int, m *Scorecard, overwrite bool) []edit {
 		f.Kept = append(f.Kept, both)
 		return nil
 	}
-	return []edit{{row, t.target, points, t.showsPercent(row) || t.inPercent && t.sheet == ""}}
+	return []edit{t.newEdit(row, points)}
+}
+
+// isSameGrade reports whether a cell already has a grade. Moodle exports percentages that it would import as points.
+func (t *table) isSameGrade(cell string, grade float64) bool {
+	if t.export == nil || t.unit == inPercent {
+		cell = strings.TrimRight(cell, " %")
+	}
+	return parseDecimal(cell) == grade && strings.Trim(cell, digits+"., ") == ""
+}
+
+// showsPercent reports whether a row's grade is shown as a percentage. That is never so in a platform's export, because
+// platforms accept only plain numbers.
+func (t *table) showsPercent(row int) bool { return t.export == nil && t.isPercent(row, t.target) }
+
+func (t *table) newEdit(row int, grade float64) edit {
+	return edit{row, t.target, grade, t.showsPercent(row) || t.hasPercentCells && t.sheet == ""}
+}
+
+// example returns the cell that a row would get if its submission had full points.
+func (t *table) example(row int, m *Scorecard) ExampleCell {
+	separator := t.separator
+	if t.export != nil && t.export.upload != nil {
+		separator = t.export.upload.separator(t)
+	}
+	e := t.newEdit(row, round(cmp.Or(t.maxGrade, m.MaxPoints)))
+	return ExampleCell{Student: t.describeRow(row), Cell: e.text(separator), Grade: e.points, Unit: t.unit}
 }
 
 // describeRow returns the name and ID of a row's student, for messages.
@@ -147,7 +195,7 @@ func (t *table) describeRow(row int) string {
 	}
 	if countFilled(cells) == 0 {
 		cells = nil
-		for _, at := range t.matching(loginName) {
+		for _, at := range t.loginColumns() {
 			if values[at] != "" && len(cells) < 2 && slices.Contains(t.identifying, at) {
 				cells = append(cells, values[at])
 			}
@@ -168,56 +216,18 @@ func (t *table) hasExtraCells(row int) bool {
 	return slices.ContainsFunc(t.people, func(other int) bool { return len(t.rows[other]) == len(t.head) })
 }
 
-// write sets Table and CSV. A platform's export is normalized, because platforms reject title rows, and most of the
-// separators and encodings that spreadsheets use.
+// write sets Table and CSV.
 func (f *Filled) write(t *table, edits []edit) (err error) {
-	ofPlatform := t.isExport()
-	first := 0
-	if ofPlatform {
-		first = t.header
-	}
-	switch needsCSV := t.platform == Moodle && (t.separator != ',' || !t.utf8) || t.platform == Canvas; {
-	case ofPlatform && t.sheet != "":
-		if f.CSV, err = t.plainCSV(edits); err != nil {
+	switch {
+	case !f.IsUpload:
+	case t.sheet == "":
+		f.Table, err = t.export.upload.write(t, edits)
+		return err
+	default:
+		if f.CSV, err = t.export.upload.write(t, edits); err != nil {
 			return err
 		}
-	case ofPlatform && needsCSV:
-		f.Table, err = t.plainCSV(edits)
-		return err
 	}
-	f.Table, err = t.write(first, edits)
+	f.Table, err = t.write(edits)
 	return err
-}
-
-// plainCSV returns the table from its header on, in UTF-8 and with a separator that its platform accepts. Canvas gets
-// only the identity columns and the filled one, and only the students whose grade changes. It imports every cell, so
-// the others would revert the grades that were entered since the export.
-func (t *table) plainCSV(edits []edit) ([]byte, error) {
-	var out bytes.Buffer
-	w, decimal := csv.NewWriter(&out), "."
-	if t.platform == Canvas && t.separator == ';' {
-		w.Comma, decimal = ';', ","
-	}
-	var columns []int
-	for at, name := range t.head {
-		if t.platform != Canvas || at == t.target || canvasIdentity.MatchString(name) || slices.Contains(t.names, at) {
-			columns = append(columns, at)
-		}
-	}
-	for i := t.header; i < len(t.rows); i++ {
-		row := make([]string, len(t.head))
-		if copy(row, t.rows[i]); len(edits) > 0 && edits[0].row == i {
-			row[t.target], edits = strings.Replace(formatNumber(edits[0].points), ".", decimal, 1), edits[1:]
-		} else if t.platform == Canvas && len(t.people) > 0 && i >= t.people[0] {
-			continue
-		}
-		for to, from := range columns {
-			row[to] = row[from]
-		}
-		if row = row[:len(columns)]; countFilled(row) > 0 {
-			w.Write(row) // w.Error, below, reports a failure
-		}
-	}
-	w.Flush()
-	return out.Bytes(), w.Error()
 }

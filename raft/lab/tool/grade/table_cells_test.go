@@ -173,15 +173,67 @@ func TestBestGradeAmongStatisticsIsNoScale(t *testing.T) {
 	}
 }
 
+const refused = "refused until -max is given"
+
+// maxOrRefusal returns the maximum grade that FillTable has found, refused, or another error's text.
+func maxOrRefusal(f *Filled, err error) string {
+	switch {
+	case err == nil:
+		return formatNumber(f.Max)
+	case strings.Contains(err.Error(), "-max"):
+		return refused
+	}
+	return err.Error()
+}
+
+// The maximum 0 means that points are written as they are, which needs a list without any sign of a maximum.
+func TestListInDoubtIsRefused(t *testing.T) {
+	for table, want := range map[string]string{
+		"Name,Grade\nAnn,": "0",
+		"Name,Grade\nAbe,31\nAnn,\nMark,12\nMax Moe,9":        "0",
+		"Name,Grade\nAnn,\nTotal,91\nAverage,30":              "0",
+		"Spring 2026\nName,Grade,Notes\nAnn,,max effort":      "0",
+		"Name,Lab 3,Exam,Exam max,Max late days\nAnn,,9,60,3": "0",
+		"Name,Grade,Max,Exam,Exam max\nAnn,,40,9,60":          "40",
+		"Name,Lab 3 (max 40 pts) final\nAnn,":                 "40",
+		"Name,Lab 3 (40 points total)\nAnn,":                  "40",
+		"Name,Lab 3 (out of 40) due in March\nAnn,":           "40",
+		"Name,Lab 3 (max 2 late days)\nAnn,":                  refused,
+		"Name,Lab 3 (teams of max. 3 students)\nAnn,":         refused,
+		"Name,Assignment,Grade,Assignment max\nAnn,Raft,,40":  refused,
+		"Name,Grade,Max Lab Score,Lab Section\nAnn,,40,A":     refused,
+		"Name,Max,Lab 3\nAnn,40,":                             refused,
+		"Name,Lab 3,Notes,Max points\nAnn,,,40":               refused,
+		"Name,Lab 3,Points,Feedback\nAnn,,40,\nBo,,40,":       refused,
+		"Name,Lab 3\nPoints,40\nAnn,":                         refused,
+		"Name,Lab 3\nAnn,\nTotal points possible,40":          refused,
+		"Name,Login,Lab 3\nErreichbar,,40\nAnn,al,":           refused,
+		"Name,Lab 2,Lab 3\nOut of,40,\nAnn,31,":               refused,
+		"Max points: 40\nName,Notes,Lab 3\nAnn,,":             refused,
+	} {
+		o := TableOptions{}
+		if strings.Contains(table, "Lab 3") {
+			o.Column = "Lab 3"
+		}
+		if got := maxOrRefusal(FillTable([]byte(table), o, marks(t, "Ann, , 25"))); got != want {
+			t.Errorf("%s\nhas the maximum %s, want %s", table, got, want)
+		}
+		o.Max = 30
+		if got := maxOrRefusal(FillTable([]byte(table), o, marks(t, "Ann, , 25"))); got != "30" {
+			t.Errorf("%s\nhas the maximum %s with -max 30", table, got)
+		}
+	}
+}
+
 func TestMaximumOfAnotherColumnIsNoScale(t *testing.T) {
 	for _, target := range []string{"Lab 3", "Grade"} {
 		for _, other := range []string{"Exam", "Lab 4", "Quiz 3", "Final exam points"} {
 			for _, form := range []string{"%s max", "Max points %s", "Maximum for %s", "%s out of", "%s_max"} {
-				for owner, want := range map[string]float64{other: 0, target: 60, "": 60} {
+				for owner, want := range map[string]string{other: refused, target: "60", "": "60"} {
 					table := fmt.Sprintf("Name,%s,"+form+",%s\nAnn,,60,41\n", target, owner, other)
 					f, err := FillTable([]byte(table), TableOptions{Column: target}, marks(t, "Ann, , 25"))
-					if must.Succeed(t, err); f.Max != want {
-						t.Errorf("%shas the maximum %v, want %v", table, f.Max, want)
+					if got := maxOrRefusal(f, err); got != want {
+						t.Errorf("%shas the maximum %v, want %v", table, got, want)
 					}
 				}
 			}

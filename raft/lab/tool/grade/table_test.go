@@ -45,10 +45,10 @@ func marks(t *testing.T, lines string) (all []*Scorecard) {
 var tables = []struct{ name, column, marks, table, says string }{{
 	name: "Moodle", marks: "Ana García López, 101, 43.75\nJane Doe, 8, 50",
 	says: "missing Participant 7 Max, the Second; unknown Jane Doe",
-	table: "\xef\xbb\xbf" + `Identifier,"Full name",Status,Grade,"Maximum Grade","Last modified (grade)"
-"Participant 101","Ana García López",Submitted,<87.5>,100.00,-
-"Participant 7","Max, the Second","No ""submission""",,100.00,-
-`}, {
+	table: "\xef\xbb\xbf" + `Identifier,{"}Full name{"},Status,Grade,Maximum Grade,Last modified (grade)
+{"}Participant 101{"},Ana García López,"""Submitted""",<87.5>,100.00,-
+{"Participant 7","Max, the Second","No ""submission""",,100.00,-
+}`}, {
 	name: "GitHub Classroom's teams", column: "points_awarded", marks: "lab-3-red, , 50\nlab-3-blue, , 25",
 	says: "missing u4 u4@example.org",
 	table: `assignment_name,assignment_url,github_username,roster_identifier,student_repository_name,points_awarded
@@ -77,8 +77,8 @@ Lab 3,https://example.org/a,u4,u4@example.org,lab-3-green,
 	table: "Name,Lab 2,Lab 3\nAnn,41,<5>\nMax,50,10\n",
 }, {
 	name: "Moodle in German", marks: "Ana García López, 101, 43.75",
-	table: `Bezeichnung,"Vollständiger Name",Status,Bewertung,Bestwertung
-Teilnehmer/in101,"Ana García López",Abgegeben,<87.5>,"100,00"
+	table: `Bezeichnung,Vollständiger Name,Status,Bewertung,Bestwertung{,Feedback als Kommentar}
+Teilnehmer/in101,Ana García López,Abgegeben,<87.5>,"100,00"{,}
 `}, {
 	name: "Moodle in Czech, anonymous", marks: "Účastník, 101, 25\nÚčastník, 102, 50",
 	table: `Identifikátor,Stav,Známka,Nejvyšší
@@ -113,10 +113,10 @@ Points Possible,,50
 }"Roe, Rita",56,<7>
 `}, {
 	name: "Blackboard", column: "Lab 3", marks: "Jane Doe, 4711, 25", says: "missing Doe Jane",
-	table: `Last Name,First Name,Username,Student ID,Lab 3 [Total Pts: 100 Score] |2730988
-Doe,Jane,4711,55,<50>
-Doe,Jane,jdoe,4711,
-`}, {
+	table: `"Last Name","First Name","Username","Student ID","Lab 3 [Total Pts: 100 Score] |2730988"
+"Doe","Jane","4711","55","<50>"
+{"Doe","Jane","jdoe","4711",""
+}`}, {
 	name: "a team of Gradescope", column: "Points", marks: "Jane Doe and Rita Roe, submission_7, 7",
 	says: "missing Max Moe",
 	table: `First Name,Last Name,Points
@@ -237,8 +237,8 @@ func TestMaximumWithThousands(t *testing.T) {
 		} {
 			file := strings.Replace(table, "%", text, 1)
 			got, err := FillTable([]byte(file), TableOptions{Column: "Lab"}, nil)
-			refused := err != nil && strings.Contains(err.Error(), "-max")
-			if refused != (want == 0) || !refused && (err != nil || got.Max != want) {
+			isRefused := err != nil && strings.Contains(err.Error(), "-max")
+			if isRefused != (want == 0) || !isRefused && (err != nil || got.Max != want) {
 				t.Errorf("%q: %+v, %v", file, got, err)
 			}
 		}

@@ -53,7 +53,7 @@ func readWorkbook(file []byte, limit uint64) (all []*grid, err error) {
 				return formula != ""
 			},
 			isPercent: func(row, column int) bool { return hasPercentFormat(book, sheet, cellName(row, column)) },
-			write:     func(_ int, edits []edit) ([]byte, error) { return writeWorkbook(book, sheet, edits) },
+			write:     func(edits []edit) ([]byte, error) { return writeWorkbook(book, sheet, edits) },
 		})
 	}
 	if len(all) == 0 {
