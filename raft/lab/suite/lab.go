@@ -74,7 +74,12 @@ func (l *lab) Steps() {
 }
 
 // Observe implements Subject.
-func (l *lab) Observe(e labrpc.Event) { l.observer.RPC(e) }
+func (l *lab) Observe(e labrpc.Event) {
+	if to := l.ServerOf(e.End); to >= 0 && e.Step == labrpc.Delivered {
+		l.meter.AddDelivery(to)
+	}
+	l.observer.RPC(e)
+}
 
 // ServerOf implements Subject.
 func (l *lab) ServerOf(end any) int {

@@ -146,6 +146,7 @@ func (l *lab) link(i int, up bool) {
 	s := l.servers[i]
 	if s.connected != up {
 		l.observer.SetConnected(i, up)
+		l.meter.AddFault()
 	}
 	s.connected = up
 	for _, peer := range l.servers {

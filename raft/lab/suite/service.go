@@ -64,6 +64,7 @@ func (l *lab) applyCommand(s *server, lf *incarnation, m raftapi.ApplyMsg) bool 
 		}
 		s.log = append(s.log, m.Command)
 		s.lastApplied = m.CommandIndex
+		l.meter.SetApplied(s.id, s.lastApplied)
 	}
 	before := s.lastApplied
 	l.mu.Unlock()
@@ -152,6 +153,7 @@ func (l *lab) applySnapshot(s *server, lf *incarnation, m raftapi.ApplyMsg) {
 			s.id, m.SnapshotIndex, before)
 	default:
 		s.log, s.lastApplied = log, m.SnapshotIndex
+		l.meter.SetApplied(s.id, s.lastApplied)
 	}
 	l.mu.Unlock()
 	l.observer.AppliedSnapshot(s.id, lf.number, m.SnapshotIndex)
@@ -190,6 +192,7 @@ func (l *lab) restore(s *server, snapshot []byte) int {
 		s.appliedBeforeCrash = s.log
 	}
 	s.log, s.lastApplied = log, len(log)-1
+	l.meter.SetApplied(s.id, s.lastApplied)
 	return s.lastApplied
 }
 

@@ -3,6 +3,7 @@ package suite
 import (
 	"fmt"
 	"strings"
+	"sync/atomic"
 	_ "unsafe" // for go:linkname
 
 	"tabraft/raft/lab/harness/rules"
@@ -38,11 +39,19 @@ var workLimits = [...]struct {
 	wakeups:    {10e6, "started or woke goroutines more than %d times"},
 }
 
+// An RPC is fruitless if it reaches a server that lacks applied entries, and the server applies none. A leader that
+// retries forever sends maxFruitlessRPCs within seconds, long before it reaches the limits above. A correct leader that
+// backs up one entry at a time needs a few for each entry, so each applied entry adds fruitlessPerEntry to the limit.
+const maxFruitlessRPCs, fruitlessPerEntry = 10_000, 10
+
+// unknownFactor is the multiple of all limits that a service's test, or a teacher's own, allows.
+const unknownFactor = 10
+
 // workFactor returns the multiple of workLimits that a test allows.
 func workFactor(test string) int64 {
 	switch _, unknown := Find(test); {
-	case unknown != nil: // a service's test, or a teacher's own
-		return 10
+	case unknown != nil:
+		return unknownFactor
 	case strings.Contains(test, "Churn"), strings.Contains(test, "Figure8"):
 		return 5
 	}
@@ -62,6 +71,19 @@ var (
 type Meter struct {
 	factor int64 // 0 in real time, which limits the work by itself
 	counts [len(workLimits)]int64
+
+	servers [maxMetered]serverProgress
+	applied int // the highest index that any server has applied
+	// stuck is the failure message once a server has received too many fruitless RPCs.
+	stuck atomic.Pointer[string]
+}
+
+// maxMetered is the number of servers whose progress a Meter follows.
+const maxMetered = 64
+
+type serverProgress struct {
+	applied   int   // the last index that the server has applied
+	fruitless int64 // the RPCs that it has received since then, or since the last fault, while it was behind
 }
 
 // limit turns the limits on. It must be called after setDelays.
@@ -92,10 +114,51 @@ func (m *Meter) AddSave(state, snapshot []byte) {
 	m.Add(SavedBytes, len(state)+len(snapshot))
 }
 
+// AddDelivery counts an RPC that reaches a server of a Raft test.
+//
+//go:norace
+func (m *Meter) AddDelivery(server int) {
+	if m.factor == 0 || server >= maxMetered || m.servers[server].applied >= m.applied {
+		return
+	}
+	most, s := maxFruitlessRPCs+fruitlessPerEntry*int64(m.applied), &m.servers[server]
+	if m.factor == unknownFactor {
+		most *= unknownFactor
+	}
+	s.fruitless++
+	if s.fruitless > most && m.stuck.Load() == nil {
+		message := fmt.Sprintf("the test was stopped, because server %d received more than %d RPCs without applying "+
+			"index %d, which has been applied before", server, most, s.applied+1)
+		m.stuck.Store(&message)
+	}
+}
+
+// SetApplied records the last index that a server of a Raft test has applied, or has restored at a start.
+//
+//go:norace
+func (m *Meter) SetApplied(server, index int) {
+	if server < maxMetered {
+		m.servers[server] = serverProgress{applied: index}
+		m.applied = max(m.applied, index)
+	}
+}
+
+// AddFault records that a server was connected or disconnected. A new leader may then have to back up all over again.
+//
+//go:norace
+func (m *Meter) AddFault() {
+	for i := range m.servers {
+		m.servers[i].fruitless = 0
+	}
+}
+
 // Excess returns the failure message of a run that has exceeded a limit, or "".
 //
 //go:norace
 func (m *Meter) Excess() string {
+	if stuck := m.stuck.Load(); stuck != nil {
+		return *stuck
+	}
 	m.counts[goroutines], m.counts[wakeups] = bubbleGoroutines, bubbleWakeups
 	for w, count := range m.counts {
 		if most := m.factor * workLimits[w].most; most > 0 && count > most {

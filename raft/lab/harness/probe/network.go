@@ -100,6 +100,7 @@ func Enable(end any, enabled bool) {
 	run.mu.Unlock()
 	if changed && current && link.to == link.from.id {
 		link.from.group.observer.SetConnected(link.to, enabled)
+		run.external.AddFault()
 	}
 }
 
@@ -153,6 +154,7 @@ func (c *Call) Handle(method reflect.Value, in []reflect.Value) []reflect.Value 
 	}
 	if c.link.from != nil {
 		c.link.from.group.servers[c.link.to].label()
+		run.external.AddDelivery(c.link.to)
 	} else if g := c.byClient.to; g != nil {
 		g.servers[c.byClient.server].label()
 	}

@@ -138,6 +138,7 @@ func Make(args ...any) (made func(raft any)) {
 		l.group.observer.ServerCrashed(me)
 	}
 	l.group.observer.ServerStarted(me, l.number, restored)
+	l.meterProgress(restored)
 	if connected {
 		l.group.observer.SetConnected(me, true)
 	}
@@ -316,6 +317,14 @@ func (l *incarnation) tookSnapshot(index int) {
 	s.snapshot = max(s.snapshot, index)
 }
 
+// meterProgress tells the meter the last index that a server has applied. A service may have several groups, whose
+// indexes cannot be compared.
+func (l *incarnation) meterProgress(index int) {
+	if !run.Service {
+		run.external.SetApplied(l.id, index)
+	}
+}
+
 // Applied is called when the tester has received an ApplyMsg, in the form of any year.
 func Applied(applyCh, message any) {
 	run.external.Add(suite.Applies, 1)
@@ -344,6 +353,7 @@ func Applied(applyCh, message any) {
 	case index > 0: // ignore index 0, at which the Rafts of some courses apply a dummy entry
 		l.group.observer.Applied(l.id, l.number, index, field("Command"))
 	}
+	l.meterProgress(index)
 	run.mu.Lock()
 	defer run.mu.Unlock()
 	c := &run.cluster

@@ -224,6 +224,15 @@ func misbehave() {
 	want(t, run(restart), suite.Failed, "has not ended after 70 s", "wait for a lock", "ends.go:16")
 }
 
+func TestEndlessRetriesToAServerThatIsBehindAreStopped(t *testing.T) {
+	tier.Lab(t)
+	files := course(t, "").Replace(t,
+		"if prev > rf.lastIndex() {", "if prev > rf.lastIndex() || len(entries) > 0 && rf.me == (args.LeaderId+1)%3 {",
+		"c.agree(1)\n\tc.startAll()", "c.leader().Start(1)\n\ttime.Sleep(30 * time.Second)\n\tc.startAll()",
+		"if next >= rf.nextIndex[peer] {", "if next < 0 {")
+	want(t, build(t, files, "raft")(restart), suite.Failed, "RPCs without applying index 1")
+}
+
 func TestLoopThatNeverWaitsRunsInRealTime(t *testing.T) {
 	tier.Nightly(t)
 	files := course(t, "").Replace(t, "\tgo rf.ticker()\n",

@@ -42,6 +42,46 @@ func (rf *Raft) work() {
 }
 `
 
+// nativeRunner compiles the Raft in a folder. It returns a function that runs the course's steps of one test.
+func nativeRunner(t *testing.T, dir string) func(test string, seed uint64, storm string) suite.Result {
+	t.Helper()
+	p, err := builder.Copy(dir, importPath)
+	must.Succeed(t, err)
+	t.Cleanup(func() { p.Close() })
+	program := filepath.Join(t.TempDir(), "program.exe")
+	must.Succeed(t, p.Build(t.Context(), program))
+	return func(test string, seed uint64, storm string) (r suite.Result) {
+		process := &builder.Process{Path: program, Env: []string{"STORM=" + storm}}
+		request := runner.Request{Test: test, Seed: seed, Mode: suite.CourseOnly}
+		must.Succeed(t, process.Run(t.Context(), request, func(_ string, value []byte) error {
+			return json.Unmarshal(value, &r)
+		}))
+		return r
+	}
+}
+
+func TestEndlessRetriesAreStoppedEarlyButSlowBackupPasses(t *testing.T) {
+	tier.Lab(t)
+	raft := sample.Checkout(t, "../../../..", "").Replace(t,
+		// A follower loses entries that it has acknowledged, as after a restart without persistence.
+		"if prev > rf.lastIndex() {",
+		`if storm == "lost log" && prev > 0 && len(entries) > 0 && rf.me == (args.LeaderId+1)%3 { rf.log = rf.log[:1] }
+		if prev > rf.lastIndex() {`,
+		"next := rf.backUp(args, reply)",
+		`next := rf.backUp(args, reply); if storm == "slow backup" { next = args.PrevLogIndex }`)
+	raft["src/raft/storm.go"] = stormFile
+	run := nativeRunner(t, filepath.Join(raft.Write(t), "src", "raft"))
+	r := run("BasicAgree", firstSeed, "lost log")
+	if r.Failure == nil || !strings.Contains(r.Failure.Message, "RPCs without applying index") || r.RPCs > 20_000 {
+		t.Errorf("with a lost log, after %d RPCs: %s", r.RPCs, r.Text(""))
+	}
+	for _, test := range []string{"Backup", "ReliableChurn"} {
+		if r := run(test, firstSeed, "slow backup"); r.Verdict != suite.Passed {
+			t.Errorf("backing up one entry at a time, %s: %s", test, r.Text(""))
+		}
+	}
+}
+
 func TestEndlessWorkFailsARunButBusyRaftsPass(t *testing.T) {
 	tier.Lab(t)
 	busy := sample.Checkout(t, "../../../..", "").
@@ -49,30 +89,18 @@ func TestEndlessWorkFailsARunButBusyRaftsPass(t *testing.T) {
 		Replace(t, "heartbeatInterval = 100", "heartbeatInterval = 10").
 		Replace(t, "rf.awaiting[peer] = false", "if rf.awaiting[peer] = false; !ok { rf.replicate(peer) }")
 	busy["src/raft/storm.go"] = stormFile
-	p, err := builder.Copy(filepath.Join(busy.Write(t), "src", "raft"), importPath)
-	must.Succeed(t, err)
-	defer p.Close()
-	program := filepath.Join(t.TempDir(), "program.exe")
-	must.Succeed(t, p.Build(t.Context(), program))
-	run := func(test, storm string) (r suite.Result) {
-		process := &builder.Process{Path: program, Env: []string{"STORM=" + storm}}
-		request := runner.Request{Test: test, Seed: 1, Mode: suite.CourseOnly}
-		must.Succeed(t, process.Run(t.Context(), request, func(_ string, value []byte) error {
-			return json.Unmarshal(value, &r)
-		}))
-		return r
-	}
+	run := nativeRunner(t, filepath.Join(busy.Write(t), "src", "raft"))
 	for storm, want := range map[string]string{
 		"RPCs": "0 RPCs", "large RPCs": "bytes in RPCs", "saves": "persisted their state",
 		"large saves": "persisted more", "applies": "applyCh", "goroutines": "at once", "wakeups": "woke",
 	} {
-		f := run("InitialElection", storm).Failure
+		f := run("InitialElection", 1, storm).Failure
 		if f == nil || f.Kind != rules.TooMuchWork || !strings.Contains(f.Message, want) {
 			t.Errorf("endless %s: %+v", storm, f)
 		}
 	}
 	for _, test := range []string{"Backup", "Figure8Unreliable"} {
-		if r := run(test, ""); r.Verdict != suite.Passed {
+		if r := run(test, 1, ""); r.Verdict != suite.Passed {
 			t.Errorf("with heartbeats every 10 ms and immediate retries, %s: %s", test, r.Text(""))
 		}
 	}
