@@ -24,6 +24,7 @@
 //	room         runs the student's Raft as one server among browser tabs
 //	course       the courses' years, and the kinds of their labs
 //	disclosure   how much of a result students see
+//	unsent       the values that gob leaves out, because their fields are unexported
 //	loopcheck    detects endless loops in a program with one thread
 //	seeded       gives a program in a JavaScript host its seeded clock and randomness
 //
@@ -34,6 +35,7 @@
 //	builder      makes a module of a submission, and builds and runs its program
 //	toolchain    selects a release of Go, and patches it for virtual time and seeded runs; suite.Test uses it too
 //	instrument   inserts the calls to package record into a student's source
+//	unexported   finds the declaration of a field that gob leaves out, if its receiver reads it
 //	checkout     runs a course's own tests in virtual time
 //	grade        grades a class in a sandbox
 //	gaps         the textbook and the services with gaps to fill in
@@ -64,7 +66,7 @@ import (
 //
 //go:embed labgob labrpc raftapi suite tester
 //go:embed harness/course harness/disclosure harness/exam harness/gapcases harness/kvsuite harness/loopcheck
-//go:embed harness/record harness/room harness/rules harness/runner all:tool/toolchain
+//go:embed harness/record harness/room harness/rules harness/runner harness/unsent all:tool/toolchain
 //go:embed service/rpc service/kvtest service/shardkv1/shardcfg service/shardkv1/shardgrp/shardrpc
 var library embed.FS
 

@@ -36,7 +36,8 @@ type labRunOptions struct {
 	builtin, strict, onTextbook, asJSON, race, verbose bool
 
 	recorded builder.Replay
-	opened   *builder.Package // stays open for the replay
+	opened   *builder.Package  // stays open for the replay
+	sources  map[string]string // the student's files, once blameField has read them
 }
 
 // labRun is `tabraft lab run`.
@@ -116,6 +117,9 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 		return false, err
 	}
 	report.Race = o.race
+	for _, r := range report.Results {
+		o.blameField(r, dir)
+	}
 	switch {
 	case o.asJSON:
 		report.UseCommonNames()

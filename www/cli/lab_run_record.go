@@ -15,6 +15,7 @@ import (
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout"
 	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/lab/tool/unexported"
 )
 
 // explain prints the report of one run, which comes from a recorded replay if the flags allow one. It is printed last,
@@ -30,6 +31,7 @@ func (o *labRunOptions) explain(ctx context.Context, r builder.Result, dir strin
 			fmt.Fprint(stdout, ", from a recorded replay")
 		}
 	}
+	o.blameField(r, dir)
 	fmt.Fprintln(stdout, ":")
 	if o.verbose {
 		if r.Output != "" {
@@ -43,6 +45,20 @@ func (o *labRunOptions) explain(ctx context.Context, r builder.Result, dir strin
 		fmt.Fprint(stdout, " For a debugger: tabraft lab serve ", shellWord(dir))
 	}
 	fmt.Fprintln(stdout)
+}
+
+// blameField makes a lower-case field the diagnosis of a run, if it is the cause.
+func (o *labRunOptions) blameField(r builder.Result, dir string) {
+	f := cmp.Or(r.Failure, r.Beyond)
+	if f == nil || len(f.Unsent) == 0 {
+		return
+	}
+	if o.sources == nil {
+		if files, _, err := builder.Source(dir); err == nil {
+			o.sources = unexported.Read(files)
+		}
+	}
+	f.BlameField(unexported.Find(o.sources, f.Unsent))
 }
 
 // builtinReplay returns the Replay for the lab's own tests.

@@ -4,12 +4,17 @@ import (
 	"encoding"
 	"encoding/gob"
 	"reflect"
+	"sync/atomic"
 )
 
 var (
 	gobEncoder      = reflect.TypeFor[gob.GobEncoder]()
 	binaryMarshaler = reflect.TypeFor[encoding.BinaryMarshaler]()
 )
+
+// hasLowerCase is set once checkType has found an unexported field. Until then no value can be lost, so package unsent
+// need not examine any.
+var hasLowerCase atomic.Bool
 
 // encodesItself reports whether a type has its own encoding methods, as time.Time does. gob does not look at the fields
 // of such a type.
@@ -44,6 +49,7 @@ func checkType(t reflect.Type) {
 			f := t.Field(i)
 			// An embedded field is named after its type, so it is omitted too if that type is unexported.
 			if !f.IsExported() {
+				hasLowerCase.Store(true)
 				warn(Warning{LowerCaseField, t.String(), f.Name})
 				continue
 			}

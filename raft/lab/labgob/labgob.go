@@ -7,6 +7,8 @@ import (
 	"reflect"
 	"slices"
 	"sync"
+
+	"tabraft/raft/lab/harness/unsent"
 )
 
 // LabEncoder is a gob.Encoder that warns about fields it cannot send.
@@ -34,6 +36,9 @@ func (enc *LabEncoder) EncodeValue(v reflect.Value) error {
 		return enc.stream().EncodeValue(v)
 	}
 	checkType(v.Type())
+	if hasLowerCase.Load() {
+		unsent.Saved(v)
+	}
 	base, err := indirect(v)
 	if err != nil {
 		return err
@@ -140,6 +145,7 @@ func NewDecoder(r io.Reader) *LabDecoder {
 
 // Decode reads the next value of the stream into the variable that e points to.
 func (dec *LabDecoder) Decode(e any) error {
+	unsent.Restored()
 	checkType(reflect.TypeOf(e))
 	checkDefault(reflect.ValueOf(e))
 	return dec.gob.Decode(e)

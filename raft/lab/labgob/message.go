@@ -6,12 +6,17 @@ import (
 	"reflect"
 	"slices"
 	"sync"
+
+	"tabraft/raft/lab/harness/unsent"
 )
 
 // Marshal encodes one value as a complete stream.
 func Marshal(v any) ([]byte, error) {
 	if value := reflect.ValueOf(v); value.IsValid() {
 		checkType(value.Type())
+		if hasLowerCase.Load() {
+			unsent.Sent(value)
+		}
 		base, err := indirect(value)
 		if err != nil {
 			return nil, err

@@ -6,6 +6,7 @@ import (
 
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/harness/unsent"
 )
 
 // A Verdict is the outcome of a test.
@@ -94,6 +95,8 @@ type Failure struct {
 	Timeline *rules.Timeline `json:"story,omitempty"`
 	// Code is the place in the student's code that caused the failure, if known.
 	Code *rules.Code `json:"code,omitempty"`
+	// Unsent lists the unexported fields that lost a value in the run, and so may be the cause: see BlameField.
+	Unsent []unsent.Field `json:"unsent,omitempty"`
 	// Replay says why the failure has no recording, if one was attempted.
 	Replay string `json:"replay,omitempty"`
 	// Loop is the endless loop that caused the failure, if any.
@@ -244,4 +247,7 @@ func (l *Base) explain(r *Result) {
 		l.explainRaft(f, cmp.Or(l.explainer.Load(), l.observer), kind)
 	}
 	l.subject.Report(r)
+	if f != nil {
+		f.AddUnsent(cmp.Or(l.explainer.Load(), l.observer))
+	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/harness/unsent"
 	"tabraft/raft/lab/labgob"
 	"tabraft/raft/lab/tester"
 )
@@ -26,6 +27,7 @@ func (l *Base) main() {
 	defer tester.SetNotes(nil)
 	before := labgob.SetSink(func(w labgob.Warning) { l.Warnf("%v", w) })
 	defer func() { labgob.SetSink(before) }()
+	unsent.Reset()
 	l.markBubble()
 	l.catchPanics()
 	var body sync.WaitGroup

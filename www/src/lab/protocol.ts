@@ -37,6 +37,7 @@ export interface RunRequest {
   record?: boolean;
   until?: number;
   replay?: string;
+  declaration?: Declaration;
   tells?: Step;
   events?: number;
   judge?: object;
@@ -165,6 +166,15 @@ export interface Change {
   lost?: boolean;
 }
 
+/** unsent.Declaration */
+export interface Declaration {
+  type: string;
+  name: string;
+  saved?: boolean;
+  file: string;
+  line: number;
+}
+
 /** suite.Failure */
 export interface Failure {
   kind: string;
@@ -177,6 +187,7 @@ export interface Failure {
   trace?: string;
   story?: Timeline;
   code?: Code;
+  unsent?: Field[];
   replay?: string;
   loop?: Loop;
   stacks?: string;
@@ -236,6 +247,13 @@ export interface Finding {
   where: string;
   proof?: string;
   hints: string[];
+}
+
+/** unsent.Field */
+export interface Field {
+  type: string;
+  name: string;
+  saved?: boolean;
 }
 
 /** suite.Loop */

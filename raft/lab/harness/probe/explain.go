@@ -104,8 +104,12 @@ func (r *Run) explain(f *suite.Failure) {
 	} else if g != nil {
 		r.external.Explain(f, g.observer, f.Kind)
 	}
-	if f.FindHarm(); found != nil {
+	f.FindHarm()
+	if found != nil {
 		f.ExplainBy(found)
+	}
+	if g != nil {
+		f.AddUnsent(g.observer)
 	}
 }
 

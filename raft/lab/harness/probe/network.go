@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"tabraft/raft/lab/harness/record"
+	"tabraft/raft/lab/harness/unsent"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/suite"
 )
@@ -128,6 +129,7 @@ func Send(end any, method string, args any) *Call {
 	}
 	mayBeLate := run.net.unreliable && !run.Real && !run.net.disabled[end]
 	run.mu.Unlock()
+	unsent.Sent(reflect.ValueOf(args))
 	c.step(labrpc.Event{Step: labrpc.Sent, Args: args})
 	if lateness := suite.Lateness(run.Seed); mayBeLate && lateness != nil {
 		c.late = lateness(rand.Uint64())
@@ -161,6 +163,7 @@ func (c *Call) Handle(method reflect.Value, in []reflect.Value) []reflect.Value 
 	c.step(labrpc.Event{Step: labrpc.Delivered, Args: in[1].Interface()})
 	out := method.Call(in)
 	c.handled.Store(true)
+	unsent.Sent(in[2])
 	c.step(labrpc.Event{Step: labrpc.Handled, Reply: in[2].Interface(), Code: method.Pointer()})
 	return out
 }

@@ -69,6 +69,8 @@
 //	recorded_submit.go       the calls of an rsm's Submit that do not return
 //	recorded_lines.go        the executed lines and their values, for the page
 //	recorded_service.go      the chain for a service's bug
+//	recorded_requests.go     the lines that last handled a request which got no reply
+//	recorded_maps.go         the change of one entry of a map, as text
 //	recorded_text.go         a recording as text
 //
 //	observer.go              locking and the clock
@@ -76,6 +78,7 @@
 //	observer_server.go       does the same for all other events
 //	progress*.go             the first step of progress that did not happen
 //	cause.go                 decides which finding, if any, is the cause of a failed test
+//	unsent.go                the findings that a lower-case field can cause
 //	explain.go               the explanation of a failed test
 //
 // # Repairing a report

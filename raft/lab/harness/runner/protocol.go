@@ -6,6 +6,7 @@ import (
 
 	"tabraft/raft/lab/harness/disclosure"
 	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/harness/unsent"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/suite"
 )
@@ -30,6 +31,9 @@ type Request struct {
 	Until  time.Duration `json:"until,omitempty"`
 	// Replay is the instruction, printed in a report, for repeating the run.
 	Replay string `json:"replay,omitempty"`
+	// Declaration is the cause of a failure that lists its field in Unsent. With Judge, it also completes an earlier
+	// result.
+	Declaration *unsent.Declaration `json:"declaration,omitempty"`
 	// Disclosure is how much the teacher lets students see. Withheld details never leave the program.
 	Disclosure disclosure.Step `json:"tells,omitempty"`
 	// Events is the file descriptor (on Windows, the handle) for the events of a native program. 0 selects the
@@ -92,7 +96,7 @@ type CrashReport struct {
 // Worker sets as tabraftLab.port. A message is an array that begins with its kind:
 //
 //	to the program                    from the program
-//	"begin", state, snapshot
+//	"begin", state, snapshot, whether the program has run here before
 //	"frame", seat, frame              "frame", seat, frame
 //	"down", seat                      "digest", JSON of a room.Digest
 //	"saved"                           "save", state, snapshot

@@ -13,6 +13,7 @@
 package runner
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -179,6 +180,9 @@ func (h *Host) judge(o suite.Options) error {
 }
 
 func (h *Host) emitResult(kind string, r suite.Result) {
+	if f := cmp.Or(r.Failure, r.Beyond); f != nil {
+		f.BlameField(h.Declaration)
+	}
 	r = h.Disclosure.Cut(r)
 	out := Result{Result: r, Text: r.Text(h.Replay), NeedsJudge: h.Mode == suite.Complete && r.NeedsJudge()}
 	if r.Verdict == suite.Passed {

@@ -88,6 +88,7 @@ func (j *job) test(ctx context.Context) error {
 	if err := j.blame(ctx); err != nil {
 		return err
 	}
+	j.source.blameFields(m.Tests)
 	group.tests, m.Lines = m.Tests, j.source.lines(m.Tests)
 	return nil
 }

@@ -22,6 +22,7 @@ import (
 	"tabraft/raft/lab/tool/gofiles"
 	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/lab/tool/unexported"
 )
 
 // staged.go: copies the chosen code of a submission to a temporary folder.
@@ -109,6 +110,15 @@ func makePortable(files map[string]string) (renamed map[string]string) {
 		files[portable] = constraintLine.ReplaceAllString(text, "//")
 	}
 	return renamed
+}
+
+// blameFields makes a lower-case field the diagnosis of each failure that it has caused.
+func (s *staged) blameFields(tests []*Test) {
+	for _, t := range tests {
+		for _, f := range t.failures() {
+			f.BlameField(unexported.Find(s.files, f.Unsent))
+		}
+	}
 }
 
 // lines returns the source lines that the failures point to, for Scorecard.Lines.

@@ -365,7 +365,8 @@ func checkDamagedFiles(t *testing.T, rounds int) {
 			text = text[:at] + pieces[random.IntN(len(pieces))] + " " + text[min(len(text), at+random.IntN(40)):]
 		}
 		for _, kind := range strings.Fields("complete describe signature correct format references rename") {
-			w.Answer(Request{kind, map[string]string{name: text}, name, at + random.IntN(40) - 20, "renamed"})
+			w.Answer(Request{Kind: kind, Changed: map[string]string{name: text}, File: name,
+				Offset: at + random.IntN(40) - 20, Name: "renamed"})
 		}
 		w.SetFile(name, original)
 	}

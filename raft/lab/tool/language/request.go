@@ -4,7 +4,9 @@ import (
 	"strings"
 	"unicode/utf16"
 
+	"tabraft/raft/lab/harness/unsent"
 	"tabraft/raft/lab/tool/gofiles"
+	"tabraft/raft/lab/tool/unexported"
 )
 
 // maxFileSize is the size in bytes of the largest file that is analyzed. A larger one is treated as empty.
@@ -13,7 +15,7 @@ const maxFileSize = 1 << 20
 // A Request is a query from www/src/lab/editor/language.ts. As in JavaScript, its offset and the columns of its answer
 // count UTF-16 code units.
 type Request struct {
-	// Kind is complete, describe, signature, correct, format, references or rename.
+	// Kind is complete, describe, signature, correct, format, references, rename or unsent.
 	Kind string `json:"kind"`
 	// Changed has the text of each file that has changed since the last request, or "" if it was removed.
 	Changed map[string]string `json:"changed"`
@@ -21,6 +23,8 @@ type Request struct {
 	Offset  int               `json:"offset"`
 	// Name is the new name in a rename.
 	Name string `json:"name"`
+	// Unsent has the fields of which a request of kind unsent asks for the one that caused a failure.
+	Unsent []unsent.Field `json:"unsent"`
 }
 
 // renamed is the answer to a request of kind rename.
@@ -46,6 +50,9 @@ type position struct {
 // Answer applies the changes of a request, and returns its answer, to be encoded as JSON.
 func (w *Workspace) Answer(r Request) any {
 	w.update(r)
+	if r.Kind == "unsent" {
+		return unexported.Find(w.texts, r.Unsent)
+	}
 	f := w.files[r.File]
 	if f == nil {
 		return nil

@@ -3,6 +3,7 @@
 
 import { Requests } from "../../client/requests";
 import { Emitter } from "../../ui/emitter";
+import type { Declaration, Field } from "../protocol";
 import type { Files, Position } from "./files";
 
 export interface Completion {
@@ -84,6 +85,15 @@ export class Language {
    * and rejects if the service cannot be loaded or has crashed.
    */
   async ask<K extends keyof Answers>(kind: K, file: string, offset = 0, name = ""): Promise<Answers[K] | null> {
+    return (await this.#ask({ kind, file, offset, name })) as Answers[K] | null;
+  }
+
+  /** Returns the declaration of the first of some fields that its receiver reads: see raft/lab/tool/unexported. */
+  async findUnsent(unsent: readonly Field[]): Promise<Declaration | null> {
+    return (await this.#ask({ kind: "unsent", unsent })) as Declaration | null;
+  }
+
+  async #ask(question: object): Promise<unknown> {
     const texts = new Map(this.files.list.map(({ name, text }) => [name, text]));
     const program = await (this.#loading ??= this.load().catch((error: unknown) => {
       this.#loading = undefined;
@@ -95,9 +105,9 @@ export class Language {
       ...[...texts].filter(([name, text]) => this.#sent.get(name) !== text),
     ]);
     this.#sent = texts;
-    const request = JSON.stringify({ kind, file, offset, name, changed });
+    const request = JSON.stringify({ ...question, changed });
     const answer = await this.#requests.ask((number) => worker.postMessage({ number, request } satisfies Question));
-    return JSON.parse(answer) as Answers[K] | null;
+    return JSON.parse(answer);
   }
 
   #start({ script, ...program }: LanguageProgram): Worker {

@@ -1,5 +1,6 @@
 // The CodeMirror extension that shows a recording in the editor: it marks the lines that ran in the current call, and
-// shows their values at the ends of the lines. Those of the current line get a row below it, where all are in view.
+// shows their values at the ends of the lines. The current line, and the lines that decided the failure, get a row
+// below them, where all their values are in view.
 
 import * as cm from "../../../vendor/codemirror.mjs";
 import { h } from "../../ui/dom";
@@ -10,12 +11,13 @@ import type { Stepper } from "./stepper";
 
 const theme = cm.EditorView.theme({
   ".cm-line.ran": { boxShadow: "inset 3px 0 var(--accent)" },
-  ".cm-line.current": { background: "var(--warning-ground)", display: "flow-root" },
+  ".cm-line.current": { background: "var(--warning-ground)" },
+  ".cm-line.whole": { display: "flow-root" },
   "&:has(.ran) .cm-lineNumbers": { cursor: "pointer" },
   // The values take no space in their line, so they cannot wrap it.
   ".inline-values": { position: "absolute", marginLeft: "1ch", whiteSpace: "pre" },
-  ".current .inline-values": { position: "static", float: "left", width: "100%", margin: "0", whiteSpace: "normal" },
-  ".current .inline-values > span": { display: "block", maxWidth: "calc(100cqi - 5rem)" },
+  ".whole .inline-values": { position: "static", float: "left", width: "100%", margin: "0", whiteSpace: "normal" },
+  ".whole .inline-values > span": { display: "block", maxWidth: "calc(100cqi - 5rem)" },
   ".current .inline-values > :has(button)::before": { content: '"Ask why:"', font: "12px system-ui, sans-serif" },
   ".value": {
     display: "inline-block",
@@ -27,6 +29,7 @@ const theme = cm.EditorView.theme({
     color: "var(--soft)",
     font: "italic max(12px, 0.75em)/1.3 var(--mono)",
   },
+  ".whole .value": { overflowWrap: "anywhere", textAlign: "left", whiteSpace: "normal" },
   "button.value": { cursor: "pointer" },
   ".current button.value": { borderColor: "var(--strong-line)", color: "var(--ink)" },
   "button.value:hover": { textDecoration: "underline" },
@@ -37,12 +40,13 @@ class InlineValues extends cm.WidgetType {
   constructor(
     readonly stepper: Stepper,
     readonly values: readonly Value[],
+    readonly isWhole: boolean,
   ) {
     super();
   }
 
   toDOM(): HTMLElement {
-    const values = valueElements(this.stepper, this.values);
+    const values = valueElements(this.stepper, this.values, this.isWhole);
     for (const value of values) value.tabIndex = -1;
     const element = h("span", { class: "inline-values", "aria-hidden": "true" }, h("span", {}, ...values));
     // The editor must not take the focus, or the debugger's keys would be typed into it.
@@ -60,16 +64,21 @@ function nearest(stepper: Stepper, now: Line): Line[] {
 
 function marksOf(stepper: Stepper, inFile: (file: string) => boolean, doc: cm.Text): cm.DecorationSet {
   const { line: now, code } = stepper.position ?? {};
-  const ran = new Map<number, Value[]>();
+  const ran = new Map<number, Value[]>(),
+    whole = new Set<number>(code && inFile(code.file) ? [code.line] : []),
+    deciding = [now?.id, now?.guard, ...stepper.chain.map(({ line }) => line)];
   for (const line of now ? nearest(stepper, now) : []) {
     const site = stepper.site(line);
     if (!inFile(site.file)) continue;
     for (let n = site.line; n <= Math.min(site.end, doc.lines); n++) ran.set(n, ran.get(n) ?? []);
+    if (deciding.includes(line.id)) for (let n = site.line; n <= site.end; n++) whole.add(n);
     for (const value of line.values ?? []) ran.get(stepper.recording!.operands![value.operand]!.line)?.push(value);
   }
   const marks = [...ran].flatMap(([number, values]) => [
-    cm.Decoration.line({ class: "ran" }).range(doc.line(number).from),
-    cm.Decoration.widget({ widget: new InlineValues(stepper, values), side: 1 }).range(doc.line(number).to),
+    cm.Decoration.line({ class: whole.has(number) ? "ran whole" : "ran" }).range(doc.line(number).from),
+    cm.Decoration.widget({ widget: new InlineValues(stepper, values, whole.has(number)), side: 1 }).range(
+      doc.line(number).to,
+    ),
   ]);
   if (code && inFile(code.file) && code.line <= doc.lines)
     marks.push(cm.Decoration.line({ class: "current" }).range(doc.line(code.line).from));

@@ -23,13 +23,29 @@ export class RunDetails {
 
   draw({ line, report, output, diagnosis, finding, also = [], ...run }: Outcome): void {
     const others = [...(finding ? [finding] : []), ...also].filter(({ rule }) => rule !== diagnosis?.rule);
-    drawOnce(this.findings, others, () => [findingList(others)]);
+    const { warnings = [] } = run;
+    drawOnce(this.findings, [others, warnings], () => [warningList(warnings), findingList(others)]);
     say(this.#line, line);
     this.#line.hidden = report.includes(line);
     fill(this.#report, hasProblem(run) ? report : "");
     const omitted = output.dropped > 0 ? `(${output.dropped} earlier lines are omitted)\n` : "";
     fill(this.#output, output.text && omitted + output.text);
   }
+}
+
+/**
+ * Returns the run's warnings. They start unfolded if one is about an RPC that could not be made or decoded. Those about
+ * lower-case fields and leaked goroutines stay folded, because they are either the diagnosis already, or harmless.
+ */
+function warningList(warnings: readonly string[]): HTMLElement | string {
+  if (warnings.length === 0) return "";
+  const open = warnings.some((text) => !/lower-case letter|goroutine/.test(text));
+  return h(
+    "details",
+    { class: "warnings", open },
+    h("summary", {}, `Warnings (${warnings.length})`),
+    h("ul", {}, ...warnings.map((text) => h("li", {}, text))),
+  );
 }
 
 function findingList(findings: readonly Finding[]): HTMLElement | string {

@@ -3,7 +3,19 @@
 import type { Code } from "../../pictures/recording";
 import type { Timeline } from "../../pictures/timeline";
 import { isOpen, openStep } from "../../ui/disclosure";
-import type { Answers, Blame, Change, CrashReport, Finding, RunRequest, Seat, ShortRun, TestResult } from "../protocol";
+import type {
+  Answers,
+  Blame,
+  Change,
+  CrashReport,
+  Declaration,
+  Field,
+  Finding,
+  RunRequest,
+  Seat,
+  ShortRun,
+  TestResult,
+} from "../protocol";
 import type { Sandbox } from "./sandbox";
 
 /** The work for one Worker. If `base` is set, `module` is linked against `base`. */
@@ -84,6 +96,10 @@ export interface Outcome {
   trials?: string[];
   /** The line that caused the failure, if known. */
   code?: Code;
+  /** The lower-case field that caused the failure. */
+  declaration?: Declaration;
+  /** What the lab noticed apart from the verdict, such as an RPC that could not be made. */
+  warnings?: string[];
   /** True once the run has been replayed for a recording, or if it cannot be replayed. */
   located?: boolean;
   /** Why the run could not be recorded. */
@@ -121,6 +137,9 @@ export interface RoomHooks {
   ended(): void;
 }
 
+/** Finds the lower-case field that caused a failure, among those that lost a value. */
+export type FindUnsent = (fields: readonly Field[]) => Promise<Declaration | null>;
+
 /** A compiled program. */
 export class Program {
   /** `text` is the text of all source files, and `raft` is the text of only the Raft's files. */
@@ -128,6 +147,7 @@ export class Program {
     readonly sandbox: Pick<Sandbox, "start">,
     readonly text: string,
     readonly raft = text,
+    readonly findUnsent?: FindUnsent,
   ) {}
 
   /**
@@ -149,10 +169,13 @@ export class Program {
       const crashed = { ...first, explain: lastWords(end), ...(finding && { finding }) };
       result = read<TestResult>(await this.#start(crashed, signal), "result");
     }
-    if (result?.needsJudge)
-      // Run again, because the course's verdict is not known yet, or because a second run may confirm a suspected
-      // violation.
-      result = read<TestResult>(await this.#start({ ...request, judge: result }, signal), "result") ?? result;
+    const judge = async (more: RunRequest = {}) =>
+      read<TestResult>(await this.#start({ ...request, ...more, judge: result! }, signal), "result") ?? result;
+    // Run again, because the course's verdict is not known yet, or because a second run may confirm a suspected
+    // violation.
+    if (result?.needsJudge) result = await judge();
+    const declaration = changes ? undefined : await this.#causeOf(result);
+    if (declaration) result = await judge({ declaration });
     const outcome: Outcome = {
       test,
       seed: isOpen("seed") ? seed : 0,
@@ -163,6 +186,7 @@ export class Program {
       loops: end.loops,
       output: join(end.output, end.errors),
       took: (performance.now() - begun) / 1000,
+      ...(declaration && { declaration }),
     };
     if (result) return { ...outcome, ...describe(result, changes === undefined) };
     if (refused) return { ...outcome, verdict: "untested", untested: true, line: `could not be tested: ${refused}` };
@@ -175,6 +199,12 @@ export class Program {
       ? `  Other findings, which may or may not have led to the above:\n    ${finding.message}\n`
       : "";
     return { ...outcome, course: "failed", line, report: `  ... FAILED: ${line}\n${again}${apart}` };
+  }
+
+  /** Returns the lower-case field that caused a failure, if any. That needs the language service. */
+  async #causeOf(result: TestResult | undefined): Promise<Declaration | undefined> {
+    const { unsent } = result?.failure ?? result?.beyond ?? {};
+    return (unsent && (await this.findUnsent?.(unsent).catch(() => null))) ?? undefined;
   }
 
   /** Runs the cases of some gaps. A gap is omitted if the student's code lacks a function that its cases call. */
@@ -229,11 +259,15 @@ export class Program {
     until = run.story?.until ?? 0,
   ): Promise<Partial<Outcome>> {
     const how: RunRequest = changes ? { changes: [...changes] } : hasProblem(run) ? { mode: "complete" } : {};
+    if (run.declaration) how.declaration = run.declaration;
     const end = await this.#start(
       { test: run.test, seed: String(run.seed), story: true, record: true, until, ...how },
       signal,
     );
     const result = read<TestResult>(end, "result") ?? read<TestResult>(end, "finding");
+    // After a crash, only the replay knows which fields have lost a value.
+    const declaration = run.declaration || changes ? undefined : await this.#causeOf(result);
+    if (declaration) return this.record({ ...run, declaration }, changes, signal, until);
     const again = result && describe(result, !changes);
     const recording = again?.story?.recording;
     if (until && !recording) return this.record(run, changes, signal, 0); // the replay may fail later
@@ -360,6 +394,7 @@ function describe(result: TestResult, complete: boolean): Partial<Outcome> & Pic
       : (result.line || result.text).trim(),
     ...(course && { course }),
     ...(timeline && { story: timeline }),
+    ...(result.warnings && { warnings: result.warnings }),
     ...(result.trials && { trials: result.trials }),
     ...(failure?.harm && { harm: failure.harm }),
     ...(failure?.diagnosis && { diagnosis: failure.diagnosis }),

@@ -229,6 +229,8 @@ export class Runs {
     this.#files.enter(this.all.find(({ test }) => test.part === part)?.folder ?? this.#files.folder);
     if (part === this.part) return;
     this.#part = part;
+    // The card of another part's passed test would only push this part's task down.
+    if (this.#selected && !this.#selected.failed && !this.chosen.includes(this.#selected)) this.#selected = undefined;
     remember(partKey, part);
     this.changed.emit();
   }
