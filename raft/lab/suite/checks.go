@@ -96,6 +96,20 @@ func (l *lab) applied(index int) (n int, cmd any) {
 	return n, cmd
 }
 
+// indexOf returns the last index at which some server has applied a command, or 0.
+func (l *lab) indexOf(cmd any) (index int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, s := range l.servers {
+		for i := len(s.log) - 1; i > index; i-- {
+			if same(s.log[i], cmd) {
+				index = i
+			}
+		}
+	}
+	return index
+}
+
 // notApplied fails the test if any server has applied the index, which cannot have reached a majority.
 func (l *lab) notApplied(index int) {
 	if n, _ := l.applied(index); n > 0 {
@@ -109,8 +123,8 @@ func (l *lab) notApplied(index int) {
 func (l *lab) agree(cmd any, expected int, retry bool) int {
 	begun := l.Now()
 	starts := 0
-	reached := 0 // the largest number of servers that applied the command
-	accepted := false
+	reached := 0  // the largest number of servers that applied the command
+	accepted := 0 // the index that Start has returned last
 	for l.Now()-begun < agreementLimit {
 		index := 0
 		for range l.n {
@@ -127,7 +141,7 @@ func (l *lab) agree(cmd any, expected int, retry bool) int {
 			l.Sleep(50 * time.Millisecond)
 			continue
 		}
-		accepted = true
+		accepted = index
 		for attempt := l.Now(); l.Now()-attempt < attemptLimit; {
 			n, got := l.applied(index)
 			if n > 0 && same(got, cmd) {
@@ -141,18 +155,23 @@ func (l *lab) agree(cmd any, expected int, retry bool) int {
 			l.Sleep(20 * time.Millisecond)
 		}
 		if !retry {
-			l.failToAgree(cmd, reached, expected, attemptLimit)
+			l.failToAgree(cmd, index, reached, expected, attemptLimit)
 		}
 	}
-	if !accepted {
+	if accepted == 0 {
 		l.Failf(rules.NoAgreement, "no leader accepted %v within %v", l.observer.Command(cmd), agreementLimit)
 	}
-	l.failToAgree(cmd, reached, expected, agreementLimit)
+	l.failToAgree(cmd, accepted, reached, expected, agreementLimit)
 	return 0
 }
 
-// failToAgree fails the test because too few servers have applied a command in time.
-func (l *lab) failToAgree(cmd any, reached, expected int, limit time.Duration) {
+// failToAgree fails the test because too few servers have applied a command in time. index is what Start has
+// returned for it.
+func (l *lab) failToAgree(cmd any, index, reached, expected int, limit time.Duration) {
+	if other := l.indexOf(cmd); reached == 0 && other > 0 && other != index {
+		l.Failf(rules.NoAgreement, "failed to reach agreement on %v: Start returned index %d, but it was applied at index %d",
+			l.observer.Command(cmd), index, other)
+	}
 	who := "no server"
 	if reached > 0 {
 		who = fmt.Sprintf("only %d of %d servers", reached, expected)
