@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/linearizability"
@@ -103,6 +104,9 @@ func (f *Failure) ExplainByService(why *rules.Finding) bool {
 	return why != nil
 }
 
+// handlingTime is long enough for a leader to commit and apply a request, even if some messages are lost.
+const handlingTime = 500 * time.Millisecond
+
 // AddClients adds a service's clients to a failure, and with them the lines of the service and the Clerk. why is the
 // diagnosis that ExplainByService has accepted, or nil. group is nil if there are several.
 func (f *Failure) AddClients(
@@ -114,9 +118,15 @@ func (f *Failure) AddClients(
 	if f.Finding != nil && why == nil {
 		verdict = linearizability.Verdict{} // the timeline ends with the Raft's violation
 	}
-	if group != nil && len(verdict.Ops) > 0 {
-		// The history is checked long after the wrong reply, so the last events of the run are irrelevant.
-		if t := group.TimelineUntil(ops[verdict.Last].Return); len(t.Events) > 0 {
+	// A test fails long after a wrong reply or an unanswered request, so the last events of the run are irrelevant.
+	var end time.Duration
+	if len(verdict.Ops) > 0 {
+		end = ops[verdict.Last].Return
+	} else if why != nil && len(why.Request) > 0 {
+		end = why.At + handlingTime
+	}
+	if group != nil && end > 0 {
+		if t := group.TimelineUntil(end); len(t.Events) > 0 {
 			f.Timeline = t
 		}
 	}

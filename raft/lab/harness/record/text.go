@@ -60,10 +60,11 @@ func isShortList(v reflect.Value) bool {
 
 // A printer formats values. It runs after most statements, so it reuses its buffer.
 type printer struct {
-	epoch time.Time // times are shown relative to epoch, or omitted if epoch is zero
-	types map[reflect.Type]typeInfo
-	buf   []byte
-	runs  [][2]int
+	epoch   time.Time // times are shown relative to epoch, or omitted if epoch is zero
+	types   map[reflect.Type]typeInfo
+	buf     []byte
+	clients []clientName
+	runs    [][2]int
 	// shallow leaves out what a value refers to, which may have changed since the value was copied.
 	shallow bool
 }
@@ -125,7 +126,9 @@ func (p *printer) count(n int, what string) {
 
 // value appends a value to the buffer. It returns false and appends nothing if the value is not data.
 func (p *printer) value(v reflect.Value, depth int) bool {
-	switch kind := v.Kind(); {
+	switch kind, client := v.Kind(), p.clientOf(v); {
+	case client != "":
+		p.add(client)
 	case kind == reflect.Bool:
 		p.buf = strconv.AppendBool(p.buf, v.Bool())
 	case v.CanInt() || v.CanUint():

@@ -109,6 +109,9 @@ func (r *Recording) workOn(g *goroutine, pointer any) {
 		outer.server = o.server
 		r.addRoot(g, outer)
 	}
+	if isClerk {
+		r.values.nameClient(o.server.Name, v)
+	}
 	r.addRoot(g, o)
 }
 

@@ -56,6 +56,8 @@ type Finding struct {
 	Notes []Note `json:"-"`
 	// Written is the value of the Put or Append that a service mishandled, by which a recording finds that request.
 	Written string `json:"-"`
+	// Request has the numbers and strings that identify a request which a server has not answered.
+	Request []string `json:"-"`
 
 	ask       query // finds the lines of a stall
 	code      *Code // the handler that did not take a step of progress, if the messages show it

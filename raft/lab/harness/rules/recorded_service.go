@@ -15,7 +15,10 @@ func (r *Recording) explainService(events []TimelineEvent, cause *Finding) {
 		return
 	}
 	r.replaceChain(events, func(q *chainBuilder) {
-		q.addHandling(q.server(cause.Server), cause.Written)
+		q.addUnanswered(q.server(cause.Server), cause.Request)
+		if len(q.chain) == 0 {
+			q.addHandling(q.server(cause.Server), cause.Written)
+		}
 		if len(q.chain) == 0 {
 			q.addLastStep(func(s *record.Step) bool {
 				lane := q.laneOf(s.Server)
@@ -81,19 +84,20 @@ func (q *chainBuilder) addHandling(server *record.Server, written string) {
 			return isServicesMap && v.GoType.Key().Kind() == reflect.String && assigns(v.Name)(s)
 		})
 	}
+	hasValue := func(e *record.Execution) bool { return hasRequest(e, written) }
 	for _, s := range slices.Backward(server.Steps) {
 		if !s.OfService || s.End > q.until {
 			continue
 		}
-		if q.whyNot(linesOfRequest(s.Executions(), written), stores) {
+		if q.whyNot(linesAbout(s.Executions(), hasValue), stores) {
 			return
 		}
 	}
 }
 
-// linesOfRequest returns the executions from the first that has a request's value until that line takes another.
-func linesOfRequest(ran []*record.Execution, written string) []*record.Execution {
-	first := slices.IndexFunc(ran, func(e *record.Execution) bool { return hasRequest(e, written) })
+// linesAbout returns the executions from the first that has a certain request until that line takes another.
+func linesAbout(ran []*record.Execution, hasIt func(*record.Execution) bool) []*record.Execution {
+	first := slices.IndexFunc(ran, hasIt)
 	if first < 0 {
 		return nil
 	}

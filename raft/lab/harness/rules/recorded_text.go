@@ -72,9 +72,11 @@ func valueText(w *record.Write) string {
 }
 
 func writeText(w *record.Write) string {
-	switch {
+	switch ofEntry := entryChangeText(w); {
 	case w.Initial:
 		return fmt.Sprintf("started with %s = %s", w.Variable.Name, valueText(w))
+	case ofEntry != "":
+		return ofEntry
 	case w.Previous == nil || w.Previous.Value == "":
 		return fmt.Sprintf("set %s to %s", w.Variable.Name, valueText(w))
 	case valueText(w.Previous) == valueText(w): // the change is in a part that is not shown

@@ -2,6 +2,7 @@ package kvmutants
 
 import (
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -84,5 +85,36 @@ func TestRecordingShowsWhereSubmitWaits(t *testing.T) {
 	report := r.Text("")
 	if !strings.Contains(report, "is still in Submit") || !strings.Contains(report, "in (*RSM).Submit") {
 		t.Error(report)
+	}
+}
+
+// Each of these bugs leaves some request without a reply. The report starts in the function that has the bug, and names
+// clients as the diagram does.
+func TestUnansweredRequestStartsWhereItWasLastHandled(t *testing.T) {
+	tier.Lab(t)
+	const apply = "	if op.Kind != \"Get\" && op.Number > kv.last[op.Client] {\n"
+	for _, c := range []struct{ name, old, replacement, test, want string }{
+		{"silent-duplicate", apply,
+			"	if op.Kind != \"Get\" && op.Number <= kv.last[op.Client] {\n		return\n	}\n" + apply,
+			"Unreliable3A", "in (*KVServer).apply\n"},
+		{"reads-are-skipped", "		kv.apply(msg.Command.(Op))\n",
+			"		if op := msg.Command.(Op); op.Kind != \"Get\" {\n			kv.apply(op)\n		}\n",
+			"Basic3A", "in (*KVServer).applier\n"},
+	} {
+		path := buildRecorded(t, Service{Name: c.name, Of: "kvraft", Patches: patch("server.go", c.old, c.replacement)})
+		replay := builder.ReplayIn(func() (string, error) { return path, nil }, suite.Complete)
+		first, err := replay(t.Context(), c.test, 3328753, 0)
+		must.Succeed(t, err)
+		r := replay.Record(t.Context(), first)
+		if report := r.Report(""); !strings.Contains(report, c.want) {
+			t.Errorf("%s: no %q in\n%s", c.name, c.want, report)
+		}
+		recording := r.Failure.Timeline.Recording
+		for _, w := range recording.Writes {
+			isLast := recording.Variables[w.Variable].Name == "last" && w.Value != "{}"
+			if isLast && !regexp.MustCompile(`^\{(C\d+:\d+ ?)+\}$`).MatchString(w.Value) {
+				t.Fatalf("%s: the table of clients is recorded as %s", c.name, w.Value)
+			}
+		}
 	}
 }

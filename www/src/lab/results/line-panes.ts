@@ -16,16 +16,18 @@ function shorten(text: string): string {
   return text.length > maxLabel ? `${text.slice(0, maxLabel)}…` : text;
 }
 
-function labelOf({ recording }: Stepper, value: Value): string {
+function labelOf({ recording }: Stepper, value: Value, isWhole = false): string {
   const { text, kind } = recording!.operands![value.operand]!;
   if (kind === "condition") return `→ ${value.text}`;
-  return `${shorten(text)} ${kind === "write" ? "←" : "="} ${shorten(value.text)}`;
+  const [name, shown] = isWhole ? [text, value.text] : [shorten(text), shorten(value.text)];
+  return `${name} ${kind === "write" ? "←" : "="} ${shown}`;
 }
 
-/** Returns an element for each distinct value. It is a button if the value came from another line. */
-export function valueElements(stepper: Stepper, values: readonly Value[]): HTMLElement[] {
+/** Returns an element for each distinct value. It is a button if the value came from another line.
+ * `isWhole` keeps long values from being shortened. */
+export function valueElements(stepper: Stepper, values: readonly Value[], isWhole: boolean): HTMLElement[] {
   const telling = values.filter(({ operand }) => !/^\w+\.me$/.test(stepper.recording!.operands![operand]!.text));
-  return [...new Map(telling.map((value) => [labelOf(stepper, value), value]))].map(([label, value]) => {
+  return [...new Map(telling.map((value) => [labelOf(stepper, value, isWhole), value]))].map(([label, value]) => {
     const { text, kind = "read" } = stepper.recording!.operands![value.operand]!;
     const attributes = { class: "value", "data-kind": kind, translate: "no" };
     return value.from
@@ -129,7 +131,7 @@ function rowsOf(stepper: Stepper, line: Line): (HTMLElement | string)[] {
     h(
       "div",
       { class: "offscreen" },
-      row("Ask why", ...valueElements(stepper, line.values ?? [])),
+      row("Ask why", ...valueElements(stepper, line.values ?? [], true)),
       row("This line", times),
     ),
   ];

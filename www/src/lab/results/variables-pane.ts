@@ -172,8 +172,9 @@ function usedBy(lines: readonly Line[], values: readonly Value[], { operands }: 
   return [...new Set([...named, ...concerned.filter(({ key }) => key)])];
 }
 
+/** Reports whether a key is the name of a struct's field. A client's short name, such as C4, is the key of a map. */
 function isField(key: string): boolean {
-  return /^[a-z_]/i.test(key);
+  return /^(?!C\d+$)[A-Za-z_]/.test(key);
 }
 
 function elementName({ name }: Variable, key: string): string {

@@ -55,8 +55,12 @@ func (l *analysis) unanswered(now time.Duration) *rules.Finding {
 		} else if leads != nil && !l.commitsSince(last.server, last.delivered) {
 			return nil // the server may be waiting for its Raft
 		}
-		return observed("Stalled", rule, last.delivered, last.server, "server %d has not replied to %v, which it "+
+		f := observed("Stalled", rule, last.delivered, last.server, "server %d has not replied to %v, which it "+
 			"received from %s at %s", last.server, o, l.client(op), seconds(last.delivered))
+		for _, part := range identity(last.args, o) {
+			f.Request = append(f.Request, part.text)
+		}
+		return f
 	case leads != nil && now-max(leads.since, o.Call) >= 5*longWait && !slices.ContainsFunc(calls, func(c *call) bool {
 		return c.server == leads.server && c.sent >= leads.since
 	}):
