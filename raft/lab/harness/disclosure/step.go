@@ -91,7 +91,7 @@ func (s Step) failure(f *suite.Failure) *suite.Failure {
 	if !s.Has(Rule) {
 		return cut
 	}
-	cut.Message, cut.Harm = withoutLines(f.Message), withoutLines(f.Harm)
+	cut.Message, cut.Harm, cut.Unsent = withoutLines(f.Message), withoutLines(f.Harm), f.Unsent
 	if f.Finding != nil {
 		cut.Finding = new(cutFinding(*f.Finding))
 	}

@@ -57,8 +57,8 @@ type op struct {
 	Kind, Key, Value string
 }
 
-// read returns a Get of x. The Get has an old request number, so its result does not depend on the answer to gap 12.
-func read(id, client int64) op { return op{Id: id, Client: client, Number: 1, Kind: "Get", Key: "x"} }
+// read returns a Get of x, with a request number that is new, so that no answer to gap 12 takes it for a duplicate.
+func read(id, client int64) op { return op{Id: id, Client: client, Number: 6, Kind: "Get", Key: "x"} }
 
 // write returns a command that appends 2 to x.
 func write(number int) op { return op{Client: 3, Number: number, Kind: "Append", Key: "x", Value: "2"} }
@@ -70,10 +70,51 @@ type waiting struct {
 	op  op
 }
 
+// answered applies an operation while some requests wait, and describes the results that they get.
+func (p *program) answered(given waiting) string {
+	kv, requests := p.startService(-1, silent), map[int64]chan string{}
+	for _, id := range given.ids {
+		requests[id] = make(chan string, 1)
+	}
+	*variable[map[int64]chan string](kv, "waiting") = maps.Clone(requests)
+	kv.apply(given.op)
+	var results []string
+	for _, id := range given.ids {
+		select {
+		case value := <-requests[id]:
+			results = append(results, fmt.Sprintf("request %d gets %s", id, value))
+		default:
+		}
+	}
+	return cmp.Or(strings.Join(results, " and "), nobodyAnswered)
+}
+
+const nobodyAnswered = "nobody"
+
+// asPut returns the same case with a new write in place of its operation. The write leaves x as it is.
+func (w waiting) asPut() waiting {
+	w.op.Number, w.op.Kind, w.op.Value = 6, "Put", "1"
+	return w
+}
+
+// isAnswered reports whether a request gets a result when its operation is applied. If not even a new write gets one,
+// the fault is in gap 11 and not in the code that handles this operation, so the result is true.
+func (p *program) isAnswered(applied op) bool {
+	applied.Id = 7
+	given := waiting{[]int64{7}, applied}
+	gets := func(given waiting) bool {
+		result := make(chan string, 1)
+		go func() { result <- p.answered(given) }() // a wrong answer to gap 11 may block
+		synctest.Wait()
+		return len(result) > 0 && <-result != nobodyAnswered
+	}
+	return gets(given) || !gets(given.asPut())
+}
+
 // service holds the cases of gaps 11 to 15.
 var service = []Table{
 	{
-		Gap: 11, Needs: []int{12}, randomized: true,
+		Gap: 11, randomized: true,
 		Rows: []Row{
 			{"A request waits for operation 7, a read of x=1. You apply it. Who gets a result?", "request 7 gets 1",
 				state{}, waiting{[]int64{7}, read(7, 3)}},
@@ -87,29 +128,14 @@ var service = []Table{
 				state{}, waiting{[]int64{7}, read(8, 7)}},
 		},
 		run: func(p *program, _ state, input any) string {
-			kv, requests := p.startService(-1, silent), map[int64]chan string{}
-			for _, id := range input.(waiting).ids {
-				requests[id] = make(chan string, 1)
+			if result := p.answered(input.(waiting)); result != nobodyAnswered {
+				return result
 			}
-			*variable[map[int64]chan string](kv, "waiting") = maps.Clone(requests)
-			kv.apply(input.(waiting).op)
-			text := ""
-			for _, id := range input.(waiting).ids {
-				select {
-				case value := <-requests[id]:
-					text += fmt.Sprintf(" and request %d gets %s", id, value)
-				default:
-				}
-			}
-			if text == "" {
-				return "nobody"
-			}
-			return strings.TrimPrefix(text, " and ")
+			return p.answered(input.(waiting).asPut()) // an answer to gap 12 may return early for a read
 		},
 	},
 	{
 		Gap: 12, Question: "x is 1, and this client's last write was number 5.",
-		Needs: []int{11},
 		Rows: []Row{
 			{"Write 6 appends 2. What is x?", "12", state{}, []op{write(6)}},
 			{"Write 5, which appends 2, is retried. What is x?", "1", state{}, []op{write(5)}},
@@ -120,12 +146,18 @@ var service = []Table{
 			{"Writes 6 and 7 each append 2. What is x?", "122", state{}, []op{write(6), write(7)}},
 			{"Number 6 was a read. Write 7 appends 2, and is in the log twice. What is x?", "12",
 				state{}, []op{write(7), write(7)}},
+			{"Write 5 is retried, and its request waits. Does it get a result?", "yes", state{}, write(5)},
+			{"Number 6 reads x, and its request waits. Does it get a result?", "yes", state{}, read(0, 3)},
 			{"Number 6 only reads x. What is x?", "1", state{}, []op{{Client: 3, Number: 6, Kind: "Get", Key: "x"}}},
 		},
 		run: func(p *program, _ state, input any) string {
+			if applied, ok := input.(op); ok {
+				return map[bool]string{true: "yes", false: "no: it waits forever"}[p.isAnswered(applied)]
+			}
 			kv := p.startService(-1, silent)
 			for _, op := range input.([]op) {
-				// apply runs in a goroutine because a wrong answer to gap 11 may block after the write.
+				// A wrong answer to gap 11 may block after the write, most likely if no request waits.
+				*variable[map[int64]chan string](kv, "waiting") = map[int64]chan string{op.Id: make(chan string, 1)}
 				go kv.apply(op)
 				synctest.Wait()
 			}
@@ -133,7 +165,7 @@ var service = []Table{
 		},
 	},
 	{
-		Gap: 13, Needs: []int{11, 14},
+		Gap: 13, Needs: []int{11, 12, 14},
 		Rows: []Row{
 			{"You are the leader, and x is 1. What does Get(x) return?", "1", state{role: leader}, agreeing},
 			{"You are a follower. What does Get(x) return?", "ErrWrongLeader", state{}, silent},
@@ -151,7 +183,7 @@ var service = []Table{
 		},
 	},
 	{
-		Gap: 14, Needs: []int{11},
+		Gap: 14, Needs: []int{11, 12},
 		Rows: []Row{
 			{"You are the leader, and a Put commits at once. What do you reply?", "OK",
 				state{role: leader}, agreeing},

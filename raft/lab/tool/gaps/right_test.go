@@ -255,6 +255,11 @@ var mistakes = []map[int]string{
 	// Reads also use up sequence numbers, so the numbers of a client's writes are not consecutive.
 	{12: "	if op.Kind != \"Get\" && op.Number > kv.last[op.Client] {\n		kv.last[op.Client]++\n"},
 	{12: "	if op.Kind != \"Get\" && op.Number == kv.last[op.Client]+1 {\n		kv.last[op.Client] = op.Number\n"},
+	// These return before the reply, which is in gap 11.
+	{12: "	if op.Number <= kv.last[op.Client] {\n		return\n	}\n	kv.last[op.Client] = op.Number\n" +
+		"	if op.Kind != \"Get\" {\n"},
+	{12: "	if op.Kind == \"Get\" {\n		return\n	}\n	if op.Number > kv.last[op.Client] {\n" +
+		"		kv.last[op.Client] = op.Number\n"},
 	{11: "	kv.waiting[op.Id] <- kv.data[op.Key]\n	delete(kv.waiting, op.Id)\n"},
 	{11: `	for id, result := range kv.waiting {
 		if id != op.Id {

@@ -53,13 +53,13 @@ waits for this op. On a follower there is none.`,
 			Guess: `	if op.Kind != "Get" {
 `,
 			Rule: "Apply a write only if its number is higher than that of the client's last write, and remember " +
-				"the new number.",
+				"the new number. A duplicate still gets its result.",
 			Task: `A client that gets no reply retries with the same op.Number, so
 the log can contain a write twice. Use kv.last to remember the
 number of each client's last write.`,
 			Test:  "Unreliable4A",
 			Hint:  "Compare op.Number with kv.last[op.Client]. If it is higher, store it there and apply the write.",
-			Kinds: []rules.Kind{kvsuite.Contradiction},
+			Kinds: []rules.Kind{kvsuite.Contradiction, kvsuite.NoAnswer},
 		},
 		{
 			Title: "Linearizable reads", File: "server.go",

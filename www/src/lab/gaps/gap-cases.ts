@@ -43,7 +43,11 @@ export function gapCases({ gaps, files, runs }: Model): HTMLElement {
     const wrong = all.find(({ right }) => right === false);
     code = wrong?.code;
     set(element, "data-state", wrong ? "wrong" : step.done ? "right" : "open");
-    if (wrong) say(title, `✗ ${gaps.verdictOn(step)}`);
+    const needed = wrong && gaps.wrongPrerequisite(step);
+    if (needed) {
+      set(element, "data-state", "open");
+      say(title, `Gap ${step.number} cannot be judged until gap ${needed.number} is right.`);
+    } else if (wrong) say(title, `✗ ${gaps.verdictOn(step)}`);
     else if (step.done) say(title, `✓ Gap ${step.number} passes all ${all.length} cases.`);
     else say(title, `Gap ${step.number} must get these ${all.length} cases right`);
     say(why, wrong?.why ?? "");

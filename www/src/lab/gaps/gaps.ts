@@ -250,6 +250,12 @@ export class Gaps {
     return this.cases(gap).find(({ right }) => right === false);
   }
 
+  /** Returns an earlier gap that fails its own cases, and on which the cases of this gap depend. */
+  wrongPrerequisite({ number }: Gap): Gap | undefined {
+    const needs = this.helpOf(number)?.needs ?? [];
+    return this.#list.gaps.find((gap) => gap.number < number && needs.includes(gap.number) && this.#failingCase(gap));
+  }
+
   /** The first gap that fails one of its cases, if any. A service's gap does not count beside the Raft's files. */
   get wrong(): Gap | undefined {
     const gaps = this.#list.gaps.filter((gap) => ["", this.files.folder].includes(this.folderOf(gap)));
