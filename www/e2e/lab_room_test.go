@@ -226,7 +226,7 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 		})`, late), nil)
 	}
 	editor.labPress("header", "Run it in tabs")
-	waitText(t, editor, ".notice-line", "now run this version", labBuildTimeout)
+	waitText(t, editor, ".notice-line", "now runs in the tabs of your room", labBuildTimeout)
 	leader = waitLabRoom(t, "", tabs...)
 	if own, _ := leader.labRaft(); own.Variables["another"] != "0" {
 		t.Errorf("the new version has the variables %v", own.Variables)
@@ -234,6 +234,8 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 
 	editor.front()
 	editor.writeService()
+	editor.labPress(".chapters", "Database")
+	waitText(t, editor, ".chapters [aria-current]", "Database", loadTimeout)
 	editor.labPress("header", "Run it in tabs")
 	testDatabaseInTabs(t, tabs)
 }

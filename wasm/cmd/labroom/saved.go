@@ -28,6 +28,18 @@ func openSaved(store wal.Store) (*saved, error) {
 	return s, err
 }
 
+// noteStart reports whether a program has started here before. At its first start it saves an empty state, so that
+// the restart of a program that never saves can be told from a first start.
+func (s *saved) noteStart(program uint64) (restarted bool, err error) {
+	s.mu.Lock()
+	restarted = len(s.record) > 0 && readMessage(s.record).program == program
+	s.mu.Unlock()
+	if restarted {
+		return true, nil
+	}
+	return false, s.save(program, []byte{}, []byte{})
+}
+
 // load returns the state and the snapshot that the given program saved last, or nil if it saved nothing.
 func (s *saved) load(program uint64) (state, snapshot []byte) {
 	s.mu.Lock()

@@ -39,3 +39,22 @@ func TestSavedStateSurvivesARestart(t *testing.T) {
 		t.Errorf("another program finds %q and %q", state, snapshot)
 	}
 }
+
+func TestRestartIsKnownAlthoughNothingWasSaved(t *testing.T) {
+	path := t.TempDir()
+	for i, c := range []struct {
+		program   uint64
+		restarted bool
+	}{{7, false}, {7, true}, {8, false}, {8, true}} {
+		dir, err := wal.OpenDir(path, slog.Default())
+		must.Succeed(t, err)
+		s, err := openSaved(dir)
+		must.Succeed(t, err)
+		restarted, err := s.noteStart(c.program)
+		must.Succeed(t, err)
+		if restarted != c.restarted {
+			t.Errorf("start %d, of program %d: restarted is %v", i+1, c.program, restarted)
+		}
+		dir.Close()
+	}
+}

@@ -16,8 +16,13 @@ func (t *tab) serve(program uint64, port js.Value) {
 	t.port = port
 	t.off = browser.On(port, "onmessage", func(event js.Value) { t.handleProgram(program, event.Get("data")) })
 	go func() { // in a goroutine, because load waits for any save of the previous program
+		restarted, err := t.saved.noteStart(program)
+		if err != nil {
+			t.notify("broken", "its state cannot be saved: "+err.Error())
+			return
+		}
 		state, snapshot := t.saved.load(program)
-		port.Call("postMessage", []any{"begin", browser.Array(state), browser.Array(snapshot)})
+		port.Call("postMessage", []any{"begin", browser.Array(state), browser.Array(snapshot), restarted})
 	}()
 }
 

@@ -64,6 +64,7 @@ async function main(): Promise<void> {
   if (own) await model.builds.prepare(); // start the download before the slow first render
   const reader = new Reader({ exec: assetUrl("exec"), worker: assetUrl("reader"), program: assetUrl("files") });
   const language = new Language(model.files, () => loadLanguage(reader));
+  model.builds.findUnsent = (fields) => language.findUnsent(fields);
   const { workspace, editor, figure } = drawPage(model, lab, reader, language, () => void runInTabs(model, workspace));
   // If the student starts typing, load the language service as soon as the compiler has been downloaded.
   let typed = false;
@@ -161,31 +162,35 @@ async function makeExam(builds: Builds, workspace: Workspace): Promise<void> {
   location.assign(at(`lab/exam/${own.length >= minOwnQuestions ? "" : "#new"}`));
 }
 
-/** Runs the student's Raft in browser tabs, one server in each. */
+/** Runs the open folder, which has the student's Raft or a service on it, in browser tabs. */
 async function runInTabs({ files, builds, gaps }: Model, workspace: Workspace): Promise<void> {
-  const open = gaps.steps().filter(({ changed }) => !changed).length;
+  const { folder } = files,
+    subject = folder ? "Your database" : "Your Raft",
+    isNeeded = (file: string) => ["", folder].includes(files.folderOf(file));
+  const open = gaps.steps().filter(({ changed, file }) => !changed && isNeeded(file)).length;
   const warning =
     open > 0
       ? ` ${count(open, "gap")} ${open === 1 ? "is" : "are"} still unfilled, so it may lose acknowledged writes.`
       : "";
-  if (builds.problems.length > 0 && !(await builds.program())) return;
+  if (builds.problems.some(({ file }) => isNeeded(file)) && !(await builds.ofOpenFolder())) return;
   try {
-    const seats = files.service === sharded ? 6 : 3; // two groups of three for shards
+    const seats = folder === sharded ? 6 : 3; // two groups of three for shards
     // Open the tab before compiling, because browsers allow opening a tab only right after a click.
     const { room, opened } = await openRoom(seats);
     if (opened)
       workspace.say(
-        `Your Raft runs in a new tab.${warning} `,
+        `${subject} runs in a new tab.${warning} `,
         true,
         h("a", { href: opened, target: "_blank", rel: "noopener" }, "Open the tab here if your browser did not."),
       );
-    if (!(await builds.program())) return;
-    await sendProgram(joinPrograms(await fetchBytes("base"), builds.bytes!).buffer, room);
+    const program = await builds.ofOpenFolder();
+    if (!program) return;
+    await sendProgram(joinPrograms(await fetchBytes("base"), program).buffer, room, seats);
     noteLab({ inTabs: true });
     if (!opened)
-      workspace.say(`The tabs of your room now run this version, starting with an empty log.${warning}`, true);
+      workspace.say(`${subject} now runs in the tabs of your room, starting with an empty log.${warning}`, true);
   } catch (error) {
-    workspace.say(`Your Raft cannot be sent to other tabs: ${String(error)}`);
+    workspace.say(`${subject} cannot be sent to other tabs: ${String(error)}`);
   }
 }
 

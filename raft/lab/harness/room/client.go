@@ -1,6 +1,7 @@
 package room
 
 import (
+	"math/bits"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -23,6 +24,10 @@ type Operation struct {
 	Failed string `json:"failed,omitempty"`
 	// By is the seat of the server that last replied to the Clerk, or -1.
 	By int `json:"by"`
+	// Asked lists the seats that the Clerk has called for a pending operation. It is empty while the operation is
+	// queued behind another. Unanswered is the seat whose reply the Clerk is waiting for, or -1.
+	Asked      []int `json:"asked,omitempty"`
+	Unanswered int   `json:"unanswered"`
 	// Shard is the key's shard, or -1 for a configuration change or a service without shards.
 	Shard int `json:"shard"`
 	// AgeMs is the time since the operation began. WaitedMs is its latency, or equal to AgeMs while it is pending.
@@ -30,6 +35,7 @@ type Operation struct {
 	WaitedMs int64 `json:"waitedMs"`
 	began    time.Time
 	took     time.Duration
+	clerk    *clerk // set while the operation has its Clerk
 }
 
 // A client runs operations through the student's Clerks, and keeps the most recent operations for display.
@@ -48,6 +54,10 @@ type clerk struct {
 	execute func(operation, key, value string) (string, error)
 	turn    chan struct{}
 	by      atomic.Int64 // the seat of the server that answered last, or -1
+	// asked is the bit set of the seats that were called for the current operation. unanswered is the seat of the
+	// latest call if that has no reply, and otherwise -1.
+	asked      atomic.Uint64
+	unanswered atomic.Int64
 }
 
 func newClerk() *clerk {
@@ -57,10 +67,28 @@ func newClerk() *clerk {
 }
 
 // answered records which server replied to the Clerk.
-func (c *clerk) answered(seat int) { c.by.Store(int64(seat)) }
+func (c *clerk) answered(seat int) {
+	c.by.Store(int64(seat))
+	c.unanswered.CompareAndSwap(int64(seat), -1)
+}
+
+// calls records that the Clerk calls a server.
+func (c *clerk) calls(seat int) {
+	c.asked.Or(1 << seat)
+	c.unanswered.Store(int64(seat))
+}
+
+// askedSeats returns the seats that were called for the current operation.
+func (c *clerk) askedSeats() (seats []int) {
+	for asked := c.asked.Load(); asked != 0; asked &= asked - 1 {
+		seats = append(seats, bits.TrailingZeros64(asked))
+	}
+	return seats
+}
 
 func (c *client) ask(kind, key, value string) (Operation, error) {
-	op := &Operation{Kind: kind, Key: shorten(key), Value: shortenStart(value), By: -1, Shard: -1, began: time.Now()}
+	op := &Operation{Kind: kind, Key: shorten(key), Value: shortenStart(value), By: -1, Unanswered: -1, Shard: -1,
+		began: time.Now()}
 	ck := c.clerks[0]
 	if c.shard != nil {
 		op.Shard = c.shard(kind, key)
@@ -69,20 +97,25 @@ func (c *client) ask(kind, key, value string) (Operation, error) {
 	c.begin(op)
 
 	ck.turn <- struct{}{}
+	ck.asked.Store(0)
+	ck.unanswered.Store(-1)
+	c.mu.Lock()
+	op.clerk = ck
+	c.mu.Unlock()
 	got, err := ck.execute(kind, key, value)
 	by := int(ck.by.Load())
 	<-ck.turn
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	op.Done, op.By, op.took = true, by, time.Since(op.began)
+	op.Done, op.By, op.took, op.clerk = true, by, time.Since(op.began), nil
 	if err != nil {
 		op.Failed = err.Error()
 	} else if kind == "get" {
 		value = got
 		op.Value = shortenStart(got)
 	}
-	answered := op.withTimes()
+	answered := op.current()
 	answered.Key, answered.Value = key, value
 	return answered, err
 }
@@ -100,8 +133,11 @@ func (c *client) begin(op *Operation) {
 	c.operations = append(c.operations, op)
 }
 
-// withTimes returns a copy of the operation with AgeMs and WaitedMs brought up to date.
-func (op Operation) withTimes() Operation {
+// current returns a copy of the operation with its times and its calls brought up to date.
+func (op Operation) current() Operation {
+	if op.clerk != nil {
+		op.Asked, op.Unanswered = op.clerk.askedSeats(), int(op.clerk.unanswered.Load())
+	}
 	op.AgeMs = time.Since(op.began).Milliseconds()
 	op.WaitedMs = op.AgeMs
 	if op.Done {
@@ -116,7 +152,7 @@ func (c *client) recentOperations() []Operation {
 	defer c.mu.Unlock()
 	all := make([]Operation, 0, len(c.operations))
 	for _, op := range c.operations {
-		all = append(all, op.withTimes())
+		all = append(all, op.current())
 	}
 	return all
 }

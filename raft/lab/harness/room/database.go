@@ -81,7 +81,7 @@ func (s *Server) startDatabase(ctx context.Context, form tester.Form) (program, 
 	}
 	ck := newClerk()
 	d.client = &client{clerks: []*clerk{ck}}
-	ck.execute, err = d.Client(s.peers.ends(ck.answered))
+	ck.execute, err = d.Client(s.peers.ends(ck))
 	return d, err
 }
 

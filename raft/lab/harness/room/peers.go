@@ -67,11 +67,11 @@ func newPeers(seats, me int, send func(int, []byte), complain func(string)) *pee
 	}
 }
 
-// ends returns a ClientEnd for each server. If answered is not nil, it is called with the seat of each reply.
-func (p *peers) ends(answered func(seat int)) []*labrpc.ClientEnd {
+// ends returns a ClientEnd for each server. If ck is not nil, it is told of each call and each reply.
+func (p *peers) ends(ck *clerk) []*labrpc.ClientEnd {
 	all := make([]*labrpc.ClientEnd, p.seats)
 	for seat := range all {
-		all[seat] = labrpc.NewClientEnd(transport{p, seat, answered, ""})
+		all[seat] = labrpc.NewClientEnd(transport{p, seat, ck, ""})
 	}
 	return all
 }
@@ -83,10 +83,10 @@ func (p *peers) endOfStore() *labrpc.ClientEnd {
 
 // transport carries the calls to one seat.
 type transport struct {
-	p        *peers
-	seat     int
-	answered func(seat int)
-	prefix   string // added to every method name
+	p      *peers
+	seat   int
+	clerk  *clerk // nil unless a Clerk makes the calls
+	prefix string // added to every method name
 }
 
 func (t transport) Complain(err error) { t.p.complain(err.Error()) }
@@ -94,6 +94,9 @@ func (t transport) Complain(err error) { t.p.complain(err.Error()) }
 // RoundTrip implements labrpc.Transport.
 func (t transport) RoundTrip(req labrpc.Request) ([]byte, bool) {
 	p := t.p
+	if t.clerk != nil {
+		t.clerk.calls(t.seat)
+	}
 	term, entries := rules.Summarize(req.Method, req.Value)
 	w := &pendingCall{seat: t.seat, reply: make(chan []byte, 1)}
 	p.mu.Lock()
@@ -130,8 +133,8 @@ func (t transport) RoundTrip(req labrpc.Request) ([]byte, bool) {
 		p.mu.Lock()
 		p.count(req.Method).Answered++
 		p.mu.Unlock()
-		if t.answered != nil {
-			t.answered(t.seat)
+		if t.clerk != nil {
+			t.clerk.answered(t.seat)
 		}
 		return reply, true
 	case <-limit.C:

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"tabraft/raft/lab/labgob"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/tester"
 )
@@ -47,6 +48,8 @@ type Config struct {
 	// State and Snapshot are the data that Store held when the server started.
 	State, Snapshot []byte
 	Store           tester.Store
+	// Restarted is set if this program has run on this seat before.
+	Restarted bool
 	// Send sends a frame to a seat without blocking, and may lose it. If the sender knows that a request was lost, it
 	// should pass the request's Refusal to Receive.
 	Send func(seat int, frame []byte)
@@ -70,6 +73,8 @@ type Digest struct {
 	Snap    int              `json:"snapshot"` // bytes of the snapshot
 	RPCs    map[string]Count `json:"rpcs"`
 	Bytes   int64            `json:"bytes"` // total size of the arguments and replies sent
+	// Forgot is set if the server has restarted without any saved state, and still saves nothing.
+	Forgot bool `json:"forgot,omitempty"`
 	// Candidate is inferred from the server's messages, because GetState does not distinguish a candidate from a
 	// follower.
 	Candidate bool `json:"candidate"`
@@ -80,7 +85,8 @@ type Digest struct {
 	Snapshots bool `json:"snapshots"`
 	// Database is the state of the student's service, nil for a bare Raft.
 	Database *Service `json:"database,omitempty"`
-	// Problem is the first Raft error that the state machine detected. Complaints describe RPCs that could not be made.
+	// Problem is the first Raft error that the state machine detected. Complaints describe RPCs that could not be made,
+	// and values that labgob warns about.
 	Problem    string   `json:"problem"`
 	Complaints []string `json:"complaints"`
 }
@@ -123,6 +129,7 @@ func NewServer(ctx context.Context, cfg Config) (*Server, error) {
 	if err := s.saved.open(cfg.Store, cfg.State, cfg.Snapshot); err != nil {
 		return nil, err
 	}
+	labgob.SetSink(func(w labgob.Warning) { s.complain(w.String()) })
 	s.persister = tester.NewPersister(s.saved.state, s.saved.snapshot, &s.saved)
 	s.peers = newPeers(cfg.Seats, cfg.Me, cfg.Send, s.complain)
 	if cfg.Database != nil {
@@ -179,6 +186,7 @@ func (s *Server) digest() Digest {
 	s.program.describe(&d)
 	d.RPCs, d.Bytes = s.peers.stats()
 	d.Saves, d.State, d.Snap = s.saved.stats()
+	d.Forgot = s.cfg.Restarted && d.State == 0
 	if raft := s.program.raft(); raft != nil && s.cfg.Variables != nil {
 		d.Variables = s.cfg.Variables(raft)
 	}

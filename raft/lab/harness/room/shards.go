@@ -80,11 +80,10 @@ func (s *Server) startShards(ctx context.Context, sharded Sharded) (*shards, err
 	return sh, nil
 }
 
-// ends returns a function that maps a server's name to its ClientEnd. If answered is not nil, it is called with the
-// seat of each reply from a group.
-func (s *shards) ends(answered func(seat int)) func(server string) *labrpc.ClientEnd {
+// ends returns a function that maps a server's name to its ClientEnd. ck is as for peers.ends.
+func (s *shards) ends(ck *clerk) func(server string) *labrpc.ClientEnd {
 	byName := map[string]*labrpc.ClientEnd{tester.ServerName(tester.GRP0, 0): s.peers.endOfStore()}
-	seats := s.peers.ends(answered)
+	seats := s.peers.ends(ck)
 	for i, group := range s.Groups() {
 		for j, name := range s.servers(i + 1) {
 			byName[name] = seats[group[j]]
@@ -101,8 +100,8 @@ func (s *shards) servers(group int) (names []string) {
 	return names
 }
 
-func (s *shards) controller(answered func(seat int)) (shardcfg.Controller, error) {
-	made := s.Controller(s.ends(answered))
+func (s *shards) controller(ck *clerk) (shardcfg.Controller, error) {
+	made := s.Controller(s.ends(ck))
 	c, ok := made.(shardcfg.Controller)
 	if !ok {
 		return nil, fmt.Errorf("MakeShardCtrler returns a %T, which lacks InitController, InitConfig, "+
@@ -191,11 +190,11 @@ func (s *shards) client() *client {
 		ck := newClerk()
 		// The student's constructor may block on an RPC, so it is called on first use.
 		make := func() (func(operation, key, value string) (string, error), error) {
-			return s.ClientOfAll(s.ends(ck.answered))
+			return s.ClientOfAll(s.ends(ck))
 		}
 		if i == 0 {
 			make = func() (func(operation, key, value string) (string, error), error) {
-				c, err := s.controller(ck.answered)
+				c, err := s.controller(ck)
 				return func(kind, key, value string) (string, error) { return "", s.change(c, kind, key, value) }, err
 			}
 		}

@@ -24,7 +24,10 @@ func (p port) post(message ...any) { p.Call("postMessage", message) }
 // serveSeat runs the student's server in a room. It returns only if the server cannot start.
 func serveSeat(seat Seat, makeRaft any, services []suite.Lab, channel js.Value) error {
 	p := port{channel, make(chan struct{}, 1)}
-	type stored struct{ state, snapshot []byte }
+	type stored struct {
+		state, snapshot []byte
+		restarted       bool
+	}
 	begin := make(chan stored, 1)
 	var server atomic.Pointer[room.Server] // nil until Make has returned
 	p.Set("onmessage", js.FuncOf(func(_ js.Value, args []js.Value) any {
@@ -32,7 +35,7 @@ func serveSeat(seat Seat, makeRaft any, services []suite.Lab, channel js.Value) 
 		kind := message.Index(0).String()
 		switch s := server.Load(); {
 		case kind == "begin":
-			begin <- stored{bytesFrom(message.Index(1)), bytesFrom(message.Index(2))}
+			begin <- stored{bytesFrom(message.Index(1)), bytesFrom(message.Index(2)), message.Index(3).Truthy()}
 		case kind == "saved":
 			p.saved <- struct{}{}
 		case s != nil:
@@ -43,7 +46,7 @@ func serveSeat(seat Seat, makeRaft any, services []suite.Lab, channel js.Value) 
 	old := <-begin
 	s, err := room.NewServer(context.Background(), room.Config{
 		Seats: seat.Seats, Me: seat.Me, Make: makeRaft, Database: serviceIn(services), State: old.state,
-		Snapshot: old.snapshot, Store: p,
+		Snapshot: old.snapshot, Restarted: old.restarted, Store: p,
 		Send: func(to int, frame []byte) { p.post("frame", to, bytesTo(frame)) },
 		Report: func(d room.Digest) {
 			text, err := json.Marshal(d)

@@ -4,7 +4,7 @@ import { Emitter } from "../../ui/emitter";
 import { count } from "../../ui/labels";
 import type { Result } from "./compiler";
 import type { Files } from "../editor/files";
-import { notRecorded, type Outcome, Program } from "../run/program";
+import { type FindUnsent, notRecorded, type Outcome, Program } from "../run/program";
 import type { Sandbox } from "../run/sandbox";
 import type { Problem, SourceFile } from "../editor/source";
 import type { Change } from "../protocol";
@@ -55,6 +55,8 @@ export class Builds {
   loaded = false;
   /** The number of programs that were built. */
   programs = 0;
+  /** The page sets this once it has a language service. */
+  findUnsent: FindUnsent | undefined;
   readonly changed = new Emitter();
   /** Emitted when a program has been built. */
   readonly built = new Emitter<Program>();
@@ -139,6 +141,20 @@ export class Builds {
     return this.#built?.program;
   }
 
+  /**
+   * Returns the compiled program of the open folder, or undefined if it has errors. For the Raft's folder that is the
+   * Raft alone, although the program for tests also has the active service.
+   */
+  async ofOpenFolder(): Promise<ArrayBuffer | undefined> {
+    const { list, text } = this.files.buildOf(this.files.folder);
+    if (text === this.files.active.text) return (await this.program()) && this.bytes;
+    await this.#building;
+    await this.#compiler.loaded;
+    const { program, problems } = await this.#compiler.compile(list, true);
+    if (!program) this.#show(problems);
+    return program;
+  }
+
   /** Runs a service's test on the reference Raft, once for each seed. Returns no outcomes if the service does not
    * compile against that Raft. */
   async runOnReference(test: string, seeds: readonly number[], signal: AbortSignal): Promise<Outcome[]> {
@@ -169,7 +185,7 @@ export class Builds {
     if (!program)
       return notRecorded(`the code does not compile with the recorder's calls in it: ${problems[0]?.message}`);
     if (outcome.took > longRun) this.#compiler.release();
-    const replay = new Program(this.sandbox, text);
+    const replay = new Program(this.sandbox, text, text, this.findUnsent);
     return this.sandbox.withProgram(program, built.bytes, () => replay.record(outcome, changes, signal));
   }
 
@@ -218,7 +234,7 @@ export class Builds {
 
   async #install(program: ArrayBuffer, text: string, raft: string): Promise<void> {
     await this.sandbox.load(program);
-    const built = new Program(this.sandbox, text, raft);
+    const built = new Program(this.sandbox, text, raft, async (fields) => (await this.findUnsent?.(fields)) ?? null);
     this.#built = { text, problems: [], program: built, bytes: program };
     this.programs++;
     this.built.emit(built);

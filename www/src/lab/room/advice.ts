@@ -6,6 +6,7 @@ import type { RoomState } from "./api";
 import { crashedByUser } from "./labels";
 import type { RoomModel, Status } from "./model";
 import { type Group, raftOf } from "./quorum";
+import { pendingText } from "./pending";
 import type { Sharding } from "./sharding";
 
 export interface Advice extends Status {
@@ -17,7 +18,25 @@ export function advise(model: RoomModel): Advice {
   const { state } = model;
   if (!state) return model.status;
   const details = (model.own?.raft?.complaints ?? []).join("\n");
-  return { details, ...(startupAdvice(model, state) ?? faultAdvice(model, state) ?? withoutFault(model, state)) };
+  const starting = startupAdvice(model, state);
+  if (starting) return { details, ...starting };
+  const fault = faultAdvice(model, state),
+    pending = pendingText(model, state, Date.now()),
+    forgotten = forgottenText(model, state);
+  // An experiment is suggested only while the student's program keeps up with the last one.
+  const advice: Advice = fault ?? (pending ? { text: "" } : withoutFault(model, state));
+  if (!pending && !forgotten) return { details, ...advice };
+  return { details, ...advice, text: sentences(forgotten, pending, advice.text), tone: "warning" };
+}
+
+/** Says which servers have lost their state in a restart, or returns "". */
+function forgottenText({ seats }: RoomModel, state: RoomState): string {
+  const forgot = [...seats.keys()].filter((seat) => raftOf(state, seat)?.forgot);
+  if (forgot.length === 0) return "";
+  return (
+    `${servers(forgot)} restarted without having persisted anything, and so forgot everything: term, vote and log. ` +
+    "Part C of the lab fixes this."
+  );
 }
 
 /** Joins names: "S0, S1 and S2". */

@@ -49,6 +49,12 @@ export interface Operation extends ClientRequest {
   failed?: string;
   /** The server that answered last, or -1. */
   by: number;
+  /**
+   * While it is pending: the servers that the Clerk has called for it, and the one whose reply it waits for, or -1.
+   * Programs of older versions report neither.
+   */
+  asked?: number[];
+  unanswered?: number;
   /** The shard of the key, or -1. */
   shard: number;
   /** The time since the operation began, and how long it waited for its reply, in milliseconds. */
@@ -98,6 +104,8 @@ export interface Raft {
   hash: string;
   recent: { index: number; text: string }[] | null;
   saves: number;
+  /** True if it has restarted without any saved state, and still saves nothing. */
+  forgot?: boolean;
   /** The sizes of the persisted Raft state and of the snapshot, in bytes. */
   state: number;
   snapshot: number;

@@ -1,6 +1,7 @@
 // <lab-groups> draws the servers of a room. With shards, each group has its own ring, with its shards below it. A shard
 // that moves is animated from one group to the other.
 
+import type { ShownCommand } from "../../pictures/ring-commands";
 import { button, h, say, set } from "../../ui/dom";
 import { count } from "../../ui/labels";
 import type { RoomState } from "./api";
@@ -36,7 +37,7 @@ export class RoomGroups extends HTMLElement {
     this.#expected = expected;
   }
 
-  draw(state: RoomState, sharding: Sharding | undefined): void {
+  draw(state: RoomState, sharding: Sharding | undefined, commands: readonly (readonly ShownCommand[])[]): void {
     const expected = this.#expected?.flat().length === state.seats?.length ? this.#expected : undefined,
       layout = sharding?.groups.map(({ seats }) => seats) ?? expected,
       groups = JSON.stringify(layout);
@@ -44,7 +45,7 @@ export class RoomGroups extends HTMLElement {
       this.#drawn = groups;
       this.#buildRings(layout);
     }
-    for (const ring of this.#rings) ring.draw(state);
+    for (const ring of this.#rings) ring.draw(state, layout ? undefined : commands);
     if (!sharding) return;
     sharding.groups.forEach((group, i) => this.#views[i]!.draw(group, sharding.shards));
     this.#placeShards(sharding);

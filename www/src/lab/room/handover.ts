@@ -15,6 +15,8 @@ export interface Packed {
   room: string;
   /** True if the program comes from the editor of this browser. */
   own: boolean;
+  /** The number of servers that the program is meant for. Older versions did not store it. */
+  seats?: number;
 }
 
 /** A broadcast from the editor. If sent is true, a new program has been stored for the room. Otherwise the editor is
@@ -52,13 +54,12 @@ export async function storedPrograms(): Promise<Packed[]> {
 }
 
 /**
- * Opens a tab for the editor's room, unless the room already has one. `seats` is the number of servers if a new room is
- * created. Resolves to the room and, if a tab was opened, to that tab's URL.
+ * Opens a tab with a new room of `seats` servers, unless the editor's last room was made for that number and is still
+ * open. Resolves to the room and, if a tab was opened, to that tab's URL.
  */
 export async function openRoom(seats: number): Promise<{ room: string; opened?: string }> {
-  const room = (await storedPrograms()).find(({ own }) => own)?.room ?? "";
-  if (room && (await isOpen(room))) return { room };
-  // A room is reused only while it is open, because the new program may need another number of servers.
+  const last = (await storedPrograms()).find(({ own }) => own);
+  if (last?.room && (last.seats ?? seats) === seats && (await isOpen(last.room))) return { room: last.room };
   const opened = at(`lab/room/#new&wait&all&n=${seats}`);
   window.open(opened, "_blank", "noopener"); // noopener gives the tab its own process
   return { room: "", opened };
@@ -86,13 +87,14 @@ async function isOpen(room: string): Promise<boolean> {
 }
 
 /** Sends the editor's program to a room. */
-export async function sendProgram(program: ArrayBuffer, room: string): Promise<void> {
+export async function sendProgram(program: ArrayBuffer, room: string, seats: number): Promise<void> {
   const [last] = await storedPrograms();
   await storeProgram({
     number: Math.max(Date.now(), (last?.number ?? 0) + 1),
     bytes: await deflate(program),
     room,
     own: true,
+    seats,
   });
   const channel = openChannel();
   channel.postMessage({ room, sent: true } satisfies EditorMessage);

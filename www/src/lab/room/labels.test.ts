@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import type { Raft, Seat } from "./api";
-import { latestChange, parseRequest, refusal, status, withRoleName } from "./labels";
+import type { Seat } from "./api";
+import { parseRequest, refusal, shortPairText, status, withRoleName } from "./labels";
 
 const seat = (term: number, leader: boolean, more = {}) =>
   ({ up: true, ageMs: 0, digest: { raft: { term, leader, ...more } } }) as Seat;
@@ -28,8 +28,7 @@ test("numeric roles are shown with their names", () => {
 });
 
 test("the ring shows the end of a long value", () => {
-  const last = (key: string, value: string) =>
-    latestChange({ database: { keys: 1, latest: [{ key, value }] } } as Raft);
+  const last = (key: string, value: string) => shortPairText({ key, value });
   assert.deepEqual(
     [last("x", "12"), last("S0", "1 2 3 4 5 6"), last("my favourite", "green")],
     ["x = 12", "S0 = …3 4 5 6", "my favourite = …een"],

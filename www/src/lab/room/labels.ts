@@ -125,14 +125,8 @@ export function contents({ database, recent }: Raft): string {
   );
 }
 
-/**
- * Summarizes a server's latest change for the ring. A long value is truncated at its start, so that appended text stays
- * visible.
- */
-export function latestChange({ database, index }: Raft): string {
-  const [pair] = database?.latest ?? [];
-  if (!pair) return database ? "" : `applied ${index}`;
-  const { key, value } = pair,
-    most = Math.max(shortValue, shortPair - key.length);
+/** Formats a key and its value for the ring. A long value is cut at its start, so that appended text stays visible. */
+export function shortPairText({ key, value }: { key: string; value: string }): string {
+  const most = Math.max(shortValue, shortPair - key.length);
   return `${key} = ${value.length > most ? `…${value.slice(1 - most).trimStart()}` : value}`;
 }

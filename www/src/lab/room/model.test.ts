@@ -2,7 +2,9 @@ import assert from "node:assert/strict";
 import { mock, test } from "node:test";
 
 import { advise } from "./advice";
+import { pendingAfter, pendingText } from "./pending";
 import type { ClientRequest, Configuration, Operation, RoomState, Seat, ToProgram } from "./api";
+import { commandsOf } from "./commands";
 import { RoomModel, type RoomDependencies } from "./model";
 
 const seat = (term: number, leader: boolean, operations?: Partial<Operation>[], ageMs = 0) =>
@@ -320,4 +322,64 @@ test("errors take precedence over advice", () => {
   model.update({ text: "Reload the tab.", tone: "failed" });
   assert.equal(advise(model).text, "Reload the tab.");
   assert.equal(model.sharding, undefined);
+});
+
+/** Returns a running server of a bare Raft that has applied some commands. */
+function applied(leader: boolean, commands: string[], more = {}): Seat {
+  const running = seat(1, leader),
+    recent = commands.map((text, i) => ({ index: i + 1, text }));
+  Object.assign(running.digest!.raft!, { index: commands.length, recent, ...more });
+  return running;
+}
+
+const drawn = (model: RoomModel) =>
+  commandsOf(model, model.state!).map((all) => all.map(({ text, mark }) => `${text} ${mark ?? "?"}`).join(", "));
+
+test("a command that stays pending says what it waits for", async () => {
+  const { model, update } = setUp([applied(true, []), applied(false, []), applied(false, [])], {
+    answer: () => "index 1, term 1",
+  });
+  await model.execute("hello");
+  const later = () => pendingText(model, model.state!, Date.now() + pendingAfter);
+  assert.equal(pendingText(model, model.state!, model.started!.at), "");
+  assert.match(later(), /“hello”, at index 1, waits for the leader, S0, to replicate it, commit it/);
+  assert.deepEqual(drawn(model), ["hello stored", "", ""]);
+  update({ seats: [applied(true, []), vacant, vacant] });
+  assert.match(later(), /waits until S0 reaches a majority/);
+  update({ seats: [applied(false, []), applied(true, []), applied(false, [])] });
+  assert.match(later(), /by S0 in term 1, which has ended/);
+  update({ seats: [applied(true, [], { term: 2 }), applied(false, []), applied(false, [])] });
+  assert.match(later(), /by S0 in term 1, which has ended/);
+  update({ seats: [applied(true, ["hello"]), applied(false, ["hello"]), applied(false, [])] });
+  assert.match(later(), /is committed, and waits for S2 to apply it/);
+  update({ seats: [true, false, false].map((leader) => applied(leader, ["hello"])) });
+  assert.equal(later(), "");
+});
+
+test("an operation that stays pending says what it waits for", () => {
+  const reason = (
+    leader: boolean,
+    progress: Partial<Operation>,
+    others = [seat(1, leader, []), seat(1, false, [])],
+  ) => {
+    const operation = { kind: "put", key: "x", value: "1", done: false, waitedMs: 3000, ageMs: 3000, ...progress };
+    return advise(setUp([seat(1, false, [operation as Operation]), ...others]).model).text;
+  };
+  assert.match(reason(true, { asked: [0] }), /^“put x 1” waits for your Clerk to call the leader, S1.* only S0/);
+  assert.match(reason(true, { asked: [0, 1], unanswered: 1 }), /leader, S1, whose handler has not returned/);
+  assert.match(reason(true, { asked: [0, 1, 2], unanswered: 2 }), /has not accepted any reply/);
+  assert.match(reason(false, { asked: [0, 1, 2] }), /waits for a leader/);
+  assert.match(reason(false, { asked: [0] }, [vacant, vacant]), /waits for a majority.*needs 1 more/);
+  assert.doesNotMatch(reason(true, { waitedMs: 100 }), /waits/);
+});
+
+test("a stopped server keeps its commands, and one that has not persisted says that it forgot them", () => {
+  const { model, update } = setUp([true, false, false].map((leader) => applied(leader, ["a"])));
+  const ahead = [applied(true, ["a", "b"]), applied(false, ["a", "b"])],
+    both = "a committed, b committed";
+  update({ seats: [...ahead, vacant] });
+  assert.deepEqual(drawn(model), [both, both, "a committed, b missing"]);
+  update({ seats: [...ahead, applied(false, [], { forgot: true })] });
+  assert.deepEqual(drawn(model), [both, both, "a missing, b missing"]);
+  assert.match(advise(model).text, /^S2 restarted without having persisted anything.*Part C of the lab fixes this/);
 });

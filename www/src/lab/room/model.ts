@@ -2,7 +2,7 @@
 // does not touch the DOM.
 
 import { Emitter } from "../../ui/emitter";
-import type { Operation, RoomState, Seat, ToProgram } from "./api";
+import type { Operation, Raft, RoomState, Seat, ToProgram } from "./api";
 import { checkAppends, formatReply, helpText, parseRequest, refusal } from "./labels";
 import { type Group, groupOf, isCut, raftOf } from "./quorum";
 import type { RoomServer } from "./server";
@@ -11,6 +11,15 @@ import { type Sharding, shardingOf } from "./sharding";
 /** An operation, with the seat of the client that issued it. */
 export interface ClientOperation extends Operation {
   client: number;
+}
+
+/** A command that a bare Raft's Start has accepted in this tab. `at` is the time, as from Date.now(). */
+export interface StartedCommand {
+  text: string;
+  index: number;
+  term: number;
+  seat: number;
+  at: number;
 }
 
 /** A message for the room's banner. */
@@ -66,6 +75,10 @@ export class RoomModel {
   groups: readonly Group[] = [];
   /** The lost or duplicated write that the continuous writer has detected, or "". */
   lost = "";
+  /** The latest command that was passed to Start, until all running servers have applied its index. */
+  started: StartedCommand | undefined;
+  /** The last report of each server, also of one that has stopped since. */
+  lastKnown: (Raft | undefined)[] = [];
   readonly changed = new Emitter();
   /** Emitted with a line that the console should run as if the user had typed it. */
   readonly entered = new Emitter<string>();
@@ -73,6 +86,8 @@ export class RoomModel {
   status: Status = { text: "Joining the room…" };
   /** Identifies the current run of the continuous writer. */
   #writer: object | undefined;
+  /** The number of the program that the room runs. */
+  #program = 0;
   /** For each group, its highest term and the times at which the term rose while there was no fault. */
   #terms: { term: number; rose: number[] }[] = [];
 
@@ -121,7 +136,20 @@ export class RoomModel {
       const rose = before.rose.filter((at) => Date.now() - at < churn.within);
       return { term, rose: term > before.term ? [...rose, Date.now()] : rose };
     });
+    if (state) this.#followCommands(state);
     this.changed.emit();
+  }
+
+  #followCommands(state: RoomState): void {
+    const program = this.own?.program.number ?? this.#program;
+    if (program !== this.#program) [this.#program, this.lastKnown, this.started] = [program, [], undefined];
+    this.lastKnown = this.seats.map(({ digest }, seat) => digest?.raft ?? this.lastKnown[seat]);
+    const { running, isolated } = this.groups[0]!,
+      { index = 0, seat = -1 } = this.started ?? {};
+    const connected = running.filter((other) => other === seat || !isolated.includes(other));
+    // A command is lost for good if the only server that is known to have it stops.
+    if (!running.includes(seat) || connected.every((other) => raftOf(state, other)!.index >= index))
+      this.started = undefined;
   }
 
   /** The latest operations of all clients: pending ones first, then the newest. */
@@ -149,6 +177,8 @@ export class RoomModel {
       seat = this.local(leader) ? leader : this.#clientSeat;
     const accepted = await this.local(seat)!.ask("start", line);
     if (!accepted) throw new Error(refusal(state, seat));
+    const [index = 0, term = 0] = (accepted.match(/\d+/g) ?? []).map(Number);
+    this.started = { text: line, index, term, seat, at: Date.now() };
     return `${accepted}, at S${seat}${isolated.includes(seat) ? ", which cannot commit it without a majority" : ""}`;
   }
 

@@ -8,6 +8,7 @@ import { at } from "../../ui/site";
 import { showInTabStrip } from "../../ui/tab-strip";
 import { variablesTable } from "../results/variables";
 import { advise } from "./advice";
+import { commandsOf } from "./commands";
 import { RoomConsole } from "./console";
 import { type Layout, RoomGroups } from "./groups";
 import { roleOf, withRoleName } from "./labels";
@@ -97,7 +98,7 @@ export function drawRoom(model: RoomModel, server: RoomServer, expected?: Layout
     operations.draw(model.operations);
     variables.draw();
     printed.draw();
-    groups.draw(state, sharding);
+    groups.draw(state, sharding, commandsOf(model, state));
   };
   model.changed.on(draw);
   document.addEventListener("visibilitychange", draw);

@@ -4,8 +4,9 @@
 import type { Pick, RingServer, ClusterRing } from "../../pictures/ring";
 import { newServer, type ServerNow } from "../../pictures/timeline";
 import { Traffic } from "../../pictures/traffic";
+import { describeCommands, type ShownCommand } from "../../pictures/ring-commands";
 import type { RoomState } from "./api";
-import { latestChange, roleOf, status } from "./labels";
+import { roleOf, status } from "./labels";
 import { groupOf } from "./quorum";
 
 export class RoomRing {
@@ -25,7 +26,8 @@ export class RoomRing {
     });
   }
 
-  draw(state: RoomState): void {
+  /** `commands` has the commands beside each seat. The ring of one group is too small for them. */
+  draw(state: RoomState, commands?: readonly (readonly ShownCommand[])[]): void {
     const all = state.seats ?? [],
       members = this.group ?? [...all.keys()],
       seats = members.map((n) => all[n]!);
@@ -38,10 +40,10 @@ export class RoomRing {
         id: String(n),
         name,
         alarm: seat.up && Boolean(seat.digest?.trouble),
-        ...(!seat.up && { vacant: true, description: `S${n} is not running` }),
+        vacant: !seat.up && !seat.digest,
+        description: `${name}, ${does}${describeCommands(commands?.[n] ?? [])}`,
         standing: [does],
-        // The empty list of entries makes the ring reserve a line for the note. A group's ring is too small for that.
-        ...(!this.group && { note: seat.digest?.raft ? latestChange(seat.digest.raft) : "", commands: [] }),
+        ...(commands && { commands: commands[n] ?? [] }),
       };
     });
     const { moment } = this.#traffic,

@@ -80,6 +80,7 @@ export class RoomSeat extends HTMLElement {
         ? []
         : [
             `Persisted ${count(raft.saves, "time")}: state ${raft.state} B, snapshot ${raft.snapshot} B`,
+            ...(raft.state === 0 ? ["After a crash or a move it forgets everything. Persistence is part C."] : []),
             ...Object.entries(raft.rpcs ?? {}).map(
               ([name, { sent, answered, handled }]) =>
                 `${name}: ${sent} sent, ${answered} answered, ${handled} received`,

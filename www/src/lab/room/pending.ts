@@ -1,0 +1,63 @@
+// Says what a write that stays pending is waiting for. Each sentence states only what the servers have reported.
+
+import { formatList } from "../../ui/labels";
+import type { RoomState } from "./api";
+import { formatOperation } from "./labels";
+import type { ClientOperation, RoomModel, StartedCommand } from "./model";
+import { type Group, raftOf } from "./quorum";
+
+/** A write counts as pending after this many milliseconds, which is longer than an election takes. */
+export const pendingAfter = 2000;
+
+const servers = (seats: readonly number[]) => formatList(seats.map((seat) => `S${seat}`));
+
+/** Returns a sentence about the write that has waited longest, or "" if none is pending. */
+export function pendingText(model: RoomModel, state: RoomState, now: number): string {
+  const { started, groups, sharding } = model;
+  if (started && now - started.at >= pendingAfter) return aboutCommand(started, groups[0]!, state);
+  const waiting = model.seats.flatMap(({ up, ageMs, digest }, client) =>
+    (up ? (digest?.raft?.database?.operations ?? []) : [])
+      .filter(({ done, waitedMs }) => !done && waitedMs + ageMs >= pendingAfter)
+      .map((operation) => ({ ...operation, client })),
+  );
+  const [oldest] = waiting.sort((a, b) => b.waitedMs - a.waitedMs);
+  if (!oldest) return "";
+  const reason = sharding ? reasonWithShards(oldest) : reasonOf(oldest, groups[0]!);
+  return `“${formatOperation(oldest)}” ${reason}.`;
+}
+
+function aboutCommand({ text, index, term, seat }: StartedCommand, group: Group, state: RoomState): string {
+  const command = `“${text}”, at index ${index},`,
+    behind = group.running.filter((other) => raftOf(state, other)!.index < index);
+  if (group.isolated.includes(seat)) return `${command} waits until S${seat} reaches a majority.`;
+  if (behind.length < group.running.length) {
+    const late = behind.filter((other) => !group.isolated.includes(other));
+    if (late.every((other) => raftOf(state, other)!.forgot)) return `${command} has not reached ${servers(late)}.`;
+    return `${command} is committed, and waits for ${servers(late)} to apply it.`;
+  }
+  if (group.leader !== seat || raftOf(state, seat)!.term !== term)
+    return (
+      `${command} was accepted by S${seat} in term ${term}, which has ended, so it may be lost. ` +
+      "Send another command: a leader commits an older entry only together with one of its own term."
+    );
+  return (
+    `${command} waits for the leader, S${seat}, to replicate it, commit it and send it on applyCh. ` +
+    "A majority is connected, so the tests of part B can show which step is missing."
+  );
+}
+
+function reasonOf({ asked, unanswered = -1 }: ClientOperation, { available, leader }: Group): string {
+  if (!available) return "waits for a majority of the servers";
+  if (leader < 0) return "waits for a leader to be elected";
+  if (!asked) return "waits for your Clerk, which has called no server for it";
+  if (!asked.includes(leader))
+    return `waits for your Clerk to call the leader, S${leader}. It has called only ${servers(asked)}`;
+  if (unanswered === leader) return `waits for the reply of the leader, S${leader}, whose handler has not returned`;
+  return `waits for your Clerk, which has called the leader, S${leader}, but has not accepted any reply`;
+}
+
+/** With shards, the banner goes on to say which group is unavailable. */
+function reasonWithShards({ shard, asked }: ClientOperation): string {
+  const subject = shard < 0 ? "the controller" : `the group that serves shard ${shard}`;
+  return `waits for ${subject}${asked ? `, and has been sent to ${servers(asked)}` : ""}`;
+}
