@@ -1,0 +1,175 @@
+package e2e
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/cdproto/input"
+	"github.com/chromedp/chromedp/kb"
+
+	"tabraft/raft/testkit/tier"
+)
+
+// A student goes from the skeleton through parts A and B, looks at the other parts on the way, runs the Raft in three
+// tabs, closes its leader, and goes on to the service. Everything is done with the mouse and the keyboard.
+func TestJourneyOfAStudent(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	b := startBrowser(t, browserOptions{})
+	tb := b.openLab(staticFiles(t))
+	tb.clickLabeled(".path button", "Use the skeleton")
+	waitText(t, tb, ".task", "Part A: leader election", loadTimeout)
+
+	// The first draft has a field that Go does not send.
+	raft := raftWithoutPersistence(t)
+	tb.pasteIntoEditor(strings.ReplaceAll(raft, "VoteGranted", "voteGranted"))
+	tb.pressCtrlEnter()
+	waitText(t, tb, "lab-test:not([hidden]) .verdict", "voteGranted of RequestVoteReply starts with a lower-case",
+		labBuildTimeout)
+	waitText(t, tb, ".chain", "declares", labBuildTimeout)
+	tb.waitInEditor(".cm-line.current", "voteGranted")
+	wantReadable(t, tb, "lower-case field")
+	tb.clickLabeled("lab-test:not([hidden]) button", "← All tests")
+
+	tb.pasteIntoEditor(raft)
+	tb.pressCtrlEnter()
+	tb.clickLabeled("button.next", "Next: part B")
+	waitText(t, tb, ".task", "Part B: log replication", loadTimeout)
+	waitTrue(t, tb, "no card of part A", loadTimeout, `!document.querySelector("lab-test:not([hidden])")`)
+	tb.openPart("Database")
+	tb.openPart("Shards")
+	tb.clickLabeled(".chapters button", "Raft")
+	tb.clickLabeled(".parts .segments button", "Part B")
+	tb.clickLabeled("lab-tests .start button.run", "Run")
+	tb.waitVisible(".in-tabs button", "Run it in tabs")
+	host := b.adopt(newTab(t, b.pages, func() { tb.clickLabeled(".in-tabs button", "Run it in tabs") }))
+
+	closeLeaderOfOwnRaft(t, host)
+
+	// The service's Clerk does not fail over yet, and the page shows where to go on.
+	tb.front()
+	tb.clickLabeled(".chapters button", "Database")
+	waitText(t, tb, ".path", "Gap 10: Find the leader", loadTimeout)
+	tb.press("ck.leader = (ck.leader + 1) % len(ck.servers)")
+	tb.pressCtrlEnter()
+	waitText(t, tb, ".rows", "Gap 10 passes all 4 cases", labBuildTimeout)
+}
+
+// closeLeaderOfOwnRaft writes in a room, moves two servers to tabs of their own, and closes the leader.
+func closeLeaderOfOwnRaft(t *testing.T, host *tab) {
+	b := host.browser
+	host.front()
+	waitText(t, host, "section.trouble", "is the leader of term", labBuildTimeout)
+	waitText(t, host, "h1", "Your Raft", loadTimeout)
+	host.enterUntilDrawn("one", 3)
+	wantReadable(t, host, "own Raft in tabs")
+
+	tabs := []*tab{host}
+	for _, seat := range []string{"S1", "S2"} {
+		host.front()
+		host.clickLabeled("lab-seat summary", seat)
+		moved := b.adopt(newTab(t, b.pages, func() { host.clickLabeled("lab-seat [open] button", "Move to a new tab") }))
+		moved.front()
+		for _, words := range []string{seat, "forgot everything", "Part C"} {
+			waitText(t, moved, "section.trouble", words, labBuildTimeout)
+		}
+		tabs = append(tabs, moved)
+	}
+
+	var leader *tab
+	waitFor(t, "a leader in one of the tabs", labRunTimeout, func() error {
+		for _, tb := range tabs {
+			if own, err := tb.labRaft(); err == nil && own.Leader {
+				leader = tb
+				return nil
+			}
+		}
+		return fmt.Errorf("there is none")
+	})
+	leader.close()
+	survivor := except(tabs, leader)[0]
+	survivor.front()
+	waitText(t, survivor, "section.trouble", "2 of 3 servers running, which is enough", labRunTimeout)
+	waitText(t, survivor, "section.trouble", "leads the majority", labRunTimeout)
+	waitText(t, survivor, "cluster-ring", "tab closed", loadTimeout)
+	wantReadable(t, survivor, "own Raft without its leader")
+	for _, tb := range except(tabs, leader) {
+		tb.close()
+	}
+}
+
+// enterUntilDrawn types a command into a lab room's console until the ring shows it as committed at n servers. On a busy
+// machine an election can reject or lose it, and a student would then type it again.
+func (tb *tab) enterUntilDrawn(command string, n int) {
+	tb.t.Helper()
+	drawn := fmt.Sprintf(`(async () => {
+		const count = () => [...document.querySelectorAll("cluster-ring .server")].filter((server) =>
+			[...server.querySelectorAll('.command[data-mark="committed"]')].some((c) => c.textContent.includes(%q))).length;
+		for (let i = 0; i < 50 && count() < %d; i++) await new Promise((next) => setTimeout(next, 100));
+		return count();
+	})()`, command, n)
+	waitFor(tb.t, command+" beside the servers", labRunTimeout, func() error {
+		tb.click("#command")
+		tb.press(command + kb.Enter)
+		var got int
+		if err := tb.tryEval(drawn, &got); err != nil || got == n {
+			return err
+		}
+		return fmt.Errorf("it is beside %d", got)
+	})
+}
+
+// openPart looks at another part of the lab, and closes its introduction.
+func (tb *tab) openPart(title string) {
+	tb.t.Helper()
+	tb.clickLabeled(".chapters button", title)
+	tb.clickLabeled("dialog.part-dialog button", "Go to the code")
+	waitText(tb.t, tb, ".chapters [aria-current]", title, loadTimeout)
+}
+
+// waitVisible waits for a visible element that matches a selector and whose text begins with a label. It returns a
+// selector for that element alone.
+func (tb *tab) waitVisible(selector, label string) string {
+	tb.t.Helper()
+	waitTrue(tb.t, tb, "the control "+label, labBuildTimeout, fmt.Sprintf(`(() => {
+		document.querySelector("[data-found]")?.removeAttribute("data-found");
+		const found = [...document.querySelectorAll(%q)]
+			.find((e) => e.checkVisibility() && !e.disabled && e.textContent.trim().startsWith(%q));
+		found?.toggleAttribute("data-found", true);
+		found?.scrollIntoView({ block: "nearest" });
+		return found !== undefined;
+	})()`, selector, label))
+	return "[data-found]"
+}
+
+func (tb *tab) clickLabeled(selector, label string) {
+	tb.t.Helper()
+	tb.click(tb.waitVisible(selector, label))
+}
+
+// pasteIntoEditor replaces the text of the open file.
+func (tb *tab) pasteIntoEditor(text string) {
+	tb.t.Helper()
+	tb.click("code-editor .code")
+	tb.shortcut(ctrl, "a", "KeyA", 'A')
+	mustCall(tb, input.InsertText, input.InsertTextParams{Text: text})
+}
+
+// raftWithoutPersistence returns the textbook's Raft as the skeleton's one file, as it is before part C.
+func raftWithoutPersistence(t *testing.T) string {
+	files := textbookWith(t, "persist.go", "rf.persister.Save(buf.Bytes(), rf.snapshot)", "")
+	delete(files, "persister.go")
+	head := regexp.MustCompile(`(?s)^.*?package textbook\n(\s*import (\(.*?\)|"[^"]*"))?`)
+	imports, body := map[string]string{}, ""
+	for _, name := range sortedKeys(files) {
+		before := head.FindString(files[name])
+		_, declaration, _ := strings.Cut(before, "package textbook")
+		for _, path := range regexp.MustCompile(`"[^"]*"`).FindAllString(declaration, -1) {
+			imports[path] = ""
+		}
+		body += files[name][len(before):]
+	}
+	return "package raft\n\nimport (\n" + strings.Join(sortedKeys(imports), "\n") + "\n)\n" + body
+}
