@@ -68,7 +68,11 @@ var expectedAnswers = map[string]func(t *testing.T, s *rules.Timeline, q Questio
 		for i, e := range s.Events {
 			if e["kind"] == "sent" && e["message"] == request { // the logs match up to the message's last entry
 				leader := newRun(s).before[i][e["from"].(int)]
-				return terms(leader.log[:e["index"].(int)+len(e["entries"].([]int))])
+				log, last := slices.Clone(leader.log), e["index"].(int)+len(e["entries"].([]int))
+				if len(log) == last-1 { // the timeline gets a new entry when Start returns, which may be after it was sent
+					log = append(log, entry{Term: leader.term})
+				}
+				return terms(log[:last])
 			}
 		}
 		return "no request"
