@@ -114,14 +114,14 @@ func (p *progress) sendEntries(a agreement, follower int8) *Finding {
 		"accepted index %d in that term since; the request had %s", a.leader, a.term, seconds(e.at), a.index, quote(e))
 }
 
-// deposedWhileBackingUp finds a follower that ended the term while its leader was still lowering prevLogIndex. Backing
+// deposedWhileBackingUp finds an election that ended the term while its leader was still lowering prevLogIndex. Backing
 // up slowly is then harmless, and the election is what kept the entry from the follower.
 func (p *progress) deposedWhileBackingUp(a agreement, rejection *event) *Finding {
-	follower := rejection.server
-	higher := p.lastAt(follower, func(e *event) bool {
+	higher := p.lastAt(rejection.server, func(e *event) bool {
 		return e.is(handled, appendEntries) && e.args.term == a.term && e.args.index > rejection.args.index
 	})
-	election := p.lastAt(follower, func(e *event) bool { return e.is(sent, requestVote) && e.at == p.endOfTerm(a.term) })
+	end := p.endOfTerm(a.term)
+	election := p.last(func(e *event) bool { return e.is(sent, requestVote) && e.at == end && e.args.term == a.term+1 })
 	if higher == nil || election == nil {
 		return nil
 	}
