@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"fmt"
 	"slices"
 
 	"tabraft/raft/lab/harness/record"
@@ -38,8 +37,8 @@ func (q *chainBuilder) addDeviation(at read) {
 		return
 	}
 	unmet := q.firstUnmet(r, w)
-	if r == termVar || r == appliedVar {
-		w = q.firstErrorOfCounter(r, w)
+	if r == appliedVar {
+		w = q.firstErrorOfLastApplied(w)
 	}
 	// Later writes replace a restored number, but they only add to a restored log.
 	dependsOnRestart := isInMake(w) || r == logVar
@@ -65,12 +64,12 @@ func isUnset(v *record.Value) bool {
 	return source != nil && source.Kind == record.Param // the reply was last written when its handler received it
 }
 
-// firstErrorOfCounter returns the earliest write since the server started that Figure 2 rules out, or else last. A
-// counter's later values are computed from that write, so they are wrong too although each step looks right.
-func (q *chainBuilder) firstErrorOfCounter(r role, last *record.Write) *record.Write {
+// firstErrorOfLastApplied returns the earliest write since the server started that Figure 2 rules out, or else last.
+// Later values are counted on from that write, so they are wrong too although each step looks right.
+func (q *chainBuilder) firstErrorOfLastApplied(last *record.Write) *record.Write {
 	first := last
-	for _, w := range q.writes(r) {
-		if q.isRuledOut(r, w) {
+	for _, w := range q.writes(appliedVar) {
+		if q.isRuledOut(appliedVar, w) {
 			first = w
 		}
 		if isInMake(w) {
@@ -97,12 +96,6 @@ func (q *chainBuilder) whyRuledOut(r role, w *record.Write) {
 	}
 	for r != voteVar && isInherited(w) { // a vote is not computed from the previous one
 		w = w.Previous
-	}
-	if r == nextVar && isInMake(w) { // Make may leave any value in nextIndex, because each election must set it
-		if states := q.writes(stateVar); len(states) > 0 && states[0].Seq > w.Seq {
-			elected := states[0]
-			q.add(elected.Line, fmt.Sprintf("%s, but %s stayed %s", writeText(elected), w.Variable.Name, w.Value))
-		}
 	}
 	q.whyWritten(w)
 }

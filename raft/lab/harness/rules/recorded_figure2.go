@@ -40,7 +40,7 @@ func (b *recordingBuilder) expected(r role, e *event) expectation {
 	if s.term == nil || s.old == nil || !isInt(s.term.Variable.GoType) {
 		return nil
 	}
-	if !e.args.kind.inPaper() && e.kind != started { // the term of a pre-vote, for example, is not to be adopted
+	if !e.args.kind.inPaper() { // the term of a pre-vote, for example, is not to be adopted
 		return nil
 	}
 	s.adoptsTerm = e.isDelivery() && b.stepWrites(e.mark.Step, termVar)
@@ -91,8 +91,6 @@ func expectedState(s situation) expectation {
 	switch {
 	case s.adoptsTerm: // All Servers: "convert to follower"
 		return isFollower
-	case s.accepts(appendEntries) && s.isInCurrentTerm():
-		return isFollower // Candidates: "If AppendEntries RPC received from new leader: convert to follower"
 	case s.campaigns() && !isBool(s.old.Variable.GoType): // a flag isLeader does not tell candidates from followers
 		return func(w *record.Write) bool { return !isFollower(w) }
 	case s.is(sent, appendEntries) && s.isInCurrentTerm():
@@ -138,15 +136,7 @@ func (b *recordingBuilder) expectedNextIndex(s situation) expectation {
 // replicated on server".
 func (b *recordingBuilder) expectedMatchIndex(s situation) expectation {
 	switch {
-	case elementsOf(s.old) == nil:
-		return nil
-	case s.kind == started:
-		// A leader need not keep an element for itself. If Start has updated one, it must be the new entry's index.
-		if s.old.Step != s.mark.Step || len(elementsOf(s.old)) != len(b.servers) {
-			return nil
-		}
-		return func(*record.Write) bool { return b.elementOf(matchVar, s.old, s.server) == s.index }
-	case !s.isAnswerToLeader():
+	case !s.isAnswerToLeader() || elementsOf(s.old) == nil:
 		return nil
 	case s.reply.no:
 		old := b.elementOf(matchVar, s.old, s.peer)
@@ -189,9 +179,9 @@ func (q *chainBuilder) isRuledOut(r role, w *record.Write) bool {
 		return false
 	}
 	// Make may choose any values at the first start, and they define how the Raft counts. At a restart, its zeros are
-	// wrong only for lastApplied. nextIndex is an exception to both, because an election must replace its value.
+	// wrong only for lastApplied, which must follow the snapshot.
 	isFirstStart := w.Step == firstValue(w).Step
-	if r != nextVar && (isFirstStart || w.Initial && r != appliedVar) {
+	if isFirstStart || w.Initial && r != appliedVar {
 		return false
 	}
 	c := change{Write: w, server: int8(q.idOf(q.offender)), old: w, end: max(w.Seq, w.Step.End)}

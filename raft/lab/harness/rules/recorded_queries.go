@@ -162,9 +162,6 @@ func accepted(r role) query {
 	return func(q *chainBuilder) {
 		e := lastEvent(q.evidence, func(e *event) bool { return e.kind == handled })
 		answer := fieldOf(e, successField)
-		if condition := assignedExpression(answer); condition != nil {
-			q.addCondition(condition, r)
-		}
 		for _, guard := range guardsOf(answer.Execution()) {
 			if q.dependsOn(guard.Result(0), r) {
 				q.addCondition(guard.Result(0), r)
@@ -179,9 +176,6 @@ func accepted(r role) query {
 func refused(q *chainBuilder) {
 	misstatedLog(q)
 	name, answer := fieldName(q.event, successField), fieldOf(q.event, successField)
-	if condition := assignedExpression(answer); condition != nil {
-		q.addCondition(condition)
-	}
 	accepts := func(s *record.Site) bool { return assigns(name)(s) && !strings.HasSuffix(s.Text, "= false") }
 	if q.addBlocker(q.ranFor(q.event), accepts) {
 		return
@@ -192,14 +186,6 @@ func refused(q *chainBuilder) {
 	}
 	q.addEnd(q.event.mark.Step, "")
 	q.addField(q.event, successField)
-}
-
-// assignedExpression returns the right side of an assignment such as reply.Success = a && b, or nil for a constant.
-func assignedExpression(field record.Ref) *record.Value {
-	if v := field.Value(); v != nil && v.Kind == record.Set {
-		return v.Source().Value()
-	}
-	return nil
 }
 
 // whyIdle is like whyNot, for work that a loop should have done after a write, which may be nil. If no condition

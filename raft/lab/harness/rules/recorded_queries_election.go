@@ -15,12 +15,6 @@ func tookOffice(q *chainBuilder) {
 	state, term := q.valueAt(q.event.server, stateVar, q.before), q.valueAt(q.event.server, termVar, q.before)
 	changedAfterTerm := state != nil && term != nil && state.Seq > term.Step.End
 	if changedAfterTerm && !isFollower(state) {
-		for _, guard := range guardsOf(state.Execution()) {
-			countsVotes := guard.Step == state.Step && guard.Has(isInequality)
-			if countsVotes && !isRoutine(guard) {
-				q.addCondition(guard.Result(0))
-			}
-		}
 		q.addGuard(state.Execution())
 		q.addWrite(state)
 		return
@@ -36,10 +30,6 @@ func tookOffice(q *chainBuilder) {
 		resultOf("GetState")(q)
 	}
 	q.addWrite(term)
-}
-
-func isInequality(o *record.Operand) bool {
-	return slices.Contains([]string{"<", "<=", ">", ">="}, o.Kind)
 }
 
 // notElected asks why a candidate with enough votes did not become leader, or did not act as one.

@@ -41,7 +41,6 @@ func rejected(q *chainBuilder) {
 		refused(q)
 		return
 	}
-	q.consider(logVar)
 	notContinued(q)
 }
 
@@ -104,7 +103,6 @@ func notApplied(index int) query {
 			return
 		}
 		if e.kind == replied { // a leader may count the replicas on another goroutine
-			q.consider(matchVar)
 			target := assigns(commit.Variable.Name)
 			if q.whyNot(q.ranFor(e), target) || q.whyNot(q.ranBetween(e.at, e.at+reactionTime/2), target) {
 				return
@@ -125,9 +123,6 @@ func applier(q *chainBuilder) {
 			other.consider(logVar, appliedVar)
 			q.reads = append(q.reads, other.reads...)
 		}
-	}
-	if len(q.chain) == 0 {
-		lastRun(appliesCommands)(q)
 	}
 }
 

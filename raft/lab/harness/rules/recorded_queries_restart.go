@@ -139,9 +139,6 @@ func (q *chainBuilder) addUnsaved(w *record.Write) {
 	if record.Sites(saves) == nil { // persist encodes the state, but never passes it to the Persister
 		lastRun(calls("Encode"))(q)
 	}
-	if call := decider(w.Execution()); call != w.Execution() {
-		q.addStatement(call)
-	}
 	q.chain = slices.DeleteFunc(q.chain, func(r Remark) bool { return r.Line == w.ID })
 	q.add(w.Line, writeText(w)+q.whileHandling(w.Step)+", and no Save followed in that step").isPlace = true
 	q.add(lastOuterLine(w.Step), "reached this line").isPlace = true
