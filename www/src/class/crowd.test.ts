@@ -23,6 +23,7 @@ const nothing: Progress = {
   gapsOf: 9,
   tests: 0,
   testsOf: 28,
+  laterGaps: [],
   passed: [],
   broken: [],
   bugs: [],
@@ -33,6 +34,7 @@ const nothing: Progress = {
   shardsOf: 23,
   exam: "",
   work: "",
+  failure: "",
 };
 
 /** A student's browser. Its storage and progress survive a reload. */

@@ -3,6 +3,7 @@ import { mock, test } from "node:test";
 
 import { servePlan } from "../ui/disclosure";
 import type { Precompiled } from "./compile/builds";
+import { activityOf, failureOf } from "./gaps/progress";
 import { Model } from "./model";
 import type { Problem, SourceFile } from "./editor/source";
 import type { StoredResult } from "./run/test-runs";
@@ -265,6 +266,39 @@ test("a gap's own cases decide whether it is solved, even if its test passes", a
   assert.deepEqual(await write("yes", "no"), [[true, false], 2, 2]);
   assert.deepEqual(await write("half", "no"), [[false, false], 1, 1]);
   assert.deepEqual(await write("yes", "yes"), [[true, true], 2, undefined]);
+});
+
+test("a link to a part opens its first unsolved gap, or else its tests, and changes no file", () => {
+  const { model } = setUp();
+  model.gaps.goToPart("B");
+  assert.deepEqual([activityOf(model), model.runs.part, model.files.list], ["gap 2", "B", given]);
+  const own = [{ name: "raft.go", text: "package raft\n" }];
+  model.files.replace(own);
+  for (const part of ["A", "Z"]) model.gaps.goToPart(part);
+  assert.deepEqual([activityOf(model), model.files.list], ["part A", own]);
+});
+
+test("a class learns of a failed test, a wrong case and a compile error, until they are fixed", async () => {
+  const { model } = setUp(
+    ({ rows, test }, program) => {
+      if (rows) return caseAnswers(program);
+      return test === "First2A" && program.includes("grant := false") ? failed("vote-refused") : { verdict: "passed" };
+    },
+    undefined,
+    help,
+  );
+  const failureWith = async (vote: string) => {
+    model.files.write("election.go", given[0]!.text.replace("false", vote));
+    await model.runs.runPart();
+    await settle();
+    return failureOf(model);
+  };
+  const ofTest = await failureWith("false");
+  assert.deepEqual([ofTest?.title, ofTest?.rule], ["First fails", "vote-refused"]);
+  assert.match(ofTest!.why, /^Gap 1 is not filled in yet/);
+  assert.equal((await failureWith("half"))?.why, "S1 asks. Expected: yes. The code gives: half.");
+  assert.equal((await failureWith("wrong"))?.why, "election.go:5: wrong");
+  assert.equal(await failureWith("yes"), undefined);
 });
 
 test("a gap that passes its cases is not blamed for a failed test", async () => {

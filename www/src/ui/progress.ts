@@ -21,6 +21,7 @@ const keys = {
   lab: "tabraft.lab",
   place: "tabraft.place",
   exam: "tabraft.exam.result",
+  failure: "tabraft.failure",
 };
 
 /** The window event that this page dispatches when it records progress. Other tabs get a "storage" event instead. */
@@ -40,9 +41,21 @@ export interface LabProgress {
   /** The number of sharded service tests passed, and their total. */
   shards: number;
   shardsOf: number;
+  /** The solved gaps of the services. `gaps` has only those of the Raft. */
+  laterGaps: number[];
   /** The ids of the passed tests, and the rules that the latest runs provably violated. */
   passed: string[];
   broken: string[];
+}
+
+/** What fails in the lab at present, for the teacher of a class. */
+export interface Failure {
+  /** A heading that is the same for all students with this failure: "ReElection fails". */
+  title: string;
+  /** What the lab has told the student about it. */
+  why: string;
+  /** The rule that the run provably violated, or "". */
+  rule: string;
 }
 
 /** Progress in a lesson: the guess, whether it is complete, and a link to the saved session if it is partly done. */
@@ -57,8 +70,10 @@ export interface Progress extends LabProgress {
   /** The guesses, by the lesson's number. */
   guesses: Record<string, number>;
   bugs: number[];
-  /** Where the user last worked: "lesson 3", "gap 2" or "". */
+  /** Where the user last worked: "lesson 3", "gap 2", "part B", "lab" or "". */
   work: string;
+  /** A Failure as JSON, or "". */
+  failure: string;
   /** The result of the class's latest exam: a Result as JSON (lab/exam/paper.ts), or "". */
   exam: string;
 }
@@ -81,9 +96,19 @@ export function noteLesson(number: number, change: LessonProgress): void {
   note(keys.lessons, { ...all, [number]: { ...all[number], ...change } });
 }
 
-/** Records where the user is working: "lesson 3" or "gap 2". */
+/** Records where the user is working: see Progress.work. */
 export function noteWork(work: string): void {
   if (remembered(keys.place) !== work) note(keys.place, work);
+}
+
+/** A Failure's explanation is cut to this many characters, so that it fits into a class's message. */
+const maxExplanation = 300;
+
+/** Records what fails in the lab, or that nothing does. */
+export function noteFailure(failure: Failure | undefined): void {
+  const shorten = (text: string) => (text.length > maxExplanation ? `${text.slice(0, maxExplanation)}…` : text);
+  const text = failure ? JSON.stringify({ ...failure, why: shorten(failure.why) }) : "";
+  if ((remembered(keys.failure) ?? "") !== text) note(keys.failure, text);
 }
 
 /** Records the current result of the class's exam. */
@@ -112,6 +137,7 @@ export function progress(): Progress {
     ),
     bugs: list(rememberedAs(keys.bugs, [])),
     work: remembered(keys.place) ?? "",
+    failure: remembered(keys.failure) ?? "",
     exam: remembered(keys.exam) ?? "",
     gaps: list(lab.gaps),
     gapsOf: Number(lab.gapsOf) || 9,
@@ -122,6 +148,7 @@ export function progress(): Progress {
     serviceOf: Number(lab.serviceOf) || 23,
     shards: Number(lab.shards) || 0,
     shardsOf: Number(lab.shardsOf) || 23,
+    laterGaps: list(lab.laterGaps),
     passed: names(lab.passed),
     broken: names(lab.broken),
   };

@@ -186,6 +186,15 @@ export class Gaps {
     if (this.runs.part === "") this.runs.choose(this.runs.parts.at(folder ? -1 : 0)!);
   }
 
+  /** Chooses a part of the Raft, and goes to its first unsolved gap if it has one. */
+  goToPart(part: string): void {
+    if (!this.runs.raft.some(({ test }) => test.part === part)) return;
+    const gap = this.next(this.stepsIn("").filter(({ test }) => this.runs.find(test)?.test.part === part));
+    if (gap) this.go(gap.number);
+    else this.runs.choose(part);
+    if (this.runs.selected?.test.part !== part) this.runs.select(undefined);
+  }
+
   /** Runs the cases of every gap that the student has changed. */
   async check(program: Pick<Program, "rows">): Promise<void> {
     const list = this.#list;

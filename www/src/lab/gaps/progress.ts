@@ -1,13 +1,18 @@
 // Records the student's progress in the lab for the "My progress" dialog and for a class.
 
-import { noteLab, noteWork } from "../../ui/progress";
+import { type Failure, noteFailure, noteLab, noteWork } from "../../ui/progress";
 import type { Model } from "../model";
+import { sentences } from "../results/verdict";
 import { sharded } from "./services";
 
-export function recordProgress({ runs, gaps, files }: Model): void {
+export function recordProgress(model: Model): void {
+  const { runs, gaps, files } = model;
+  const recordActivity = () => {
+    if (files.empty) return; // the stored work is still loading
+    noteWork(activityOf(model));
+    if (runs.idle && !runs.compiling) noteFailure(failureOf(model));
+  };
   const record = () => {
-    const current = gaps.current();
-    noteWork(current ? `gap ${current.number}` : "lab");
     const passed = runs.raft.filter((test) => test.passedEveryTime).map(({ test }) => test.id);
     const broken = new Set(
       runs.raft.flatMap(({ failed, shown }) => (failed && shown?.finding?.certain ? [shown.finding.rule] : [])),
@@ -24,10 +29,48 @@ export function recordProgress({ runs, gaps, files }: Model): void {
           : { service: done, serviceOf: tests.length, serviceGaps: solved },
       );
     }
+    const later = files.present.flatMap((folder) => gaps.stepsIn(folder));
+    noteLab({ laterGaps: later.filter(({ done }) => done).map(({ number }) => number) });
     const steps = gaps.stepsIn("");
     if (steps.length > 0)
       noteLab({ gaps: steps.filter(({ done }) => done).map(({ number }) => number), gapsOf: steps.length });
   };
   runs.ended.on(record);
   gaps.changed.on(record);
+  for (const emitter of [runs.changed, gaps.changed]) emitter.on(recordActivity);
+  // The student may return from a lesson in another tab.
+  document.addEventListener("visibilitychange", () => document.hidden || recordActivity());
+}
+
+/** Returns the gap or the part on which the student works. A solved gap counts until another part is chosen. */
+export function activityOf({ runs, gaps }: Model): string {
+  const gap = gaps.current();
+  if (gap && (!gap.done || runs.find(gap.test)?.test.part === runs.part)) return `gap ${gap.number}`;
+  return runs.part ? `part ${runs.part}` : "lab";
+}
+
+/** Returns the first thing that the student has to fix: a compile error, a gap's case, or a test of the chosen part. */
+export function failureOf({ runs, gaps, builds }: Model): Failure | undefined {
+  if (builds.notRunReason) {
+    const [problem] = builds.problems;
+    const why = problem ? `${problem.file}:${problem.line}: ${problem.message}` : sentences(builds.notRunReason);
+    return { title: "The code does not compile", why, rule: "" };
+  }
+  const { wrong } = gaps;
+  if (wrong) {
+    const row = gaps.cases(wrong).find(({ right }) => right === false)!;
+    const why = `${row.case} Expected: ${row.paper}. The code gives: ${row.you}.`;
+    return { title: `Gap ${wrong.number} gets a case wrong`, why, rule: "" };
+  }
+  const failed = runs.chosen.filter((test) => test.failed);
+  const test = failed.find((one) => !one.onlyFindings) ?? failed[0];
+  if (!test?.shown) return undefined;
+  const { diagnosis, finding, line } = test.shown;
+  const gap = gaps.blamed(test);
+  const untouched = gap && gaps.isOpen(gap) ? `Gap ${gap.number} is not filled in yet. ` : "";
+  return {
+    title: `${test.test.name} ${test.onlyFindings ? "passes, with a finding" : "fails"}`,
+    why: untouched + sentences(diagnosis?.text ?? line),
+    rule: finding?.certain ? finding.rule : "",
+  };
 }

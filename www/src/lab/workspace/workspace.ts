@@ -248,13 +248,17 @@ export class Workspace {
     showIntroduction(folder);
   }
 
-  /** Follows the lab's links to a gap (#gap=12) or to a part (#part=E). */
+  /** Follows the lab's links to a gap (#gap=12) or to a part (#part=E). It never replaces a file. */
   async goTo(gap: number, part: string | undefined): Promise<void> {
     const { services } = this.lab;
+    const { gaps, debug } = this.model;
     const folder = guidedServices(services).find((service) => service.part === part)?.folder;
+    if ((gap > 0 || part) && debug.active) debug.close();
     if (folder) await this.openService(folder);
     else if (folderOfGap(services, gap)) await this.openService(folderOfGap(services, gap), gap);
-    else if (gap > 0) this.model.gaps.go(gap);
+    else if (gaps.stepsIn("").some(({ number }) => number === gap)) gaps.go(gap);
+    else if (gap > 0) this.say(`Your Raft has no gap ${gap}, so continue with your own code.`, true);
+    else if (part) gaps.goToPart(part);
   }
 
   /** Returns the files of a service that an older version of this page set aside when it opened another service. */
