@@ -2,10 +2,11 @@
 // on a server or a message opens a menu of actions.
 
 import { button, adaptToTouch, drawOnce, h, onKey, say, set } from "../ui/dom";
-import type { Pick } from "../pictures/ring";
+import type { Pick, RingServer } from "../pictures/ring";
 import { momentOf, type Moment, type ServerNow, type TimelineEvent } from "../pictures/timeline";
 import { isHeartbeat, kindOf, lastSentence, sentences } from "../pictures/words";
 import { messageActions, serverActions, type Action } from "./actions";
+import { clientRows, clientsLesson, operationsOf, withValue } from "./clients";
 import type { Player, Scene } from "./player";
 import { electionLesson } from "./stage-history";
 
@@ -21,6 +22,7 @@ export class StageScene extends HTMLElement {
   #continue = button("Continue", () => this.#player.go(), { hidden: true });
   #narration = h("div", { class: "narration" }, this.#message, this.#continue);
   #quorums = h("div", { class: "quorums" });
+  #clients = h("div", { class: "clients", role: "group", "aria-label": "The clients' operations", hidden: true });
   #violationText = h("p");
   #violation = h(
     "div",
@@ -54,7 +56,7 @@ export class StageScene extends HTMLElement {
   start(player: Player, side: HTMLElement): void {
     this.#player = player;
     this.#side = side;
-    this.append(this.#menu, this.#quorums, this.#violation, this.#narration);
+    this.append(this.#menu, this.#quorums, this.#clients, this.#violation, this.#narration);
     for (const picture of [this.#ring, this.#logs])
       picture.addEventListener("pick", (event) => this.pick((event as CustomEvent<Pick>).detail, picture));
     onKey(this.#menu, (event) => this.#onKey(event));
@@ -77,13 +79,24 @@ export class StageScene extends HTMLElement {
       this.#side.prepend(picture === "logs" ? this.#ring : this.#logs);
     }
     set(this.#logs, "hidden", lessonNumber === electionLesson);
-    // The logs already show each server's role, so the small ring beside them omits it.
-    const servers = scene.timeline.servers.map((server) => (picture === "logs" ? { ...server, standing: [] } : server));
+    const servers = scene.timeline.servers.map((server, i): RingServer => {
+      // The logs already show each server's role, so the small ring beside them omits it.
+      if (picture === "logs") return { ...server, standing: [] };
+      return lessonNumber === clientsLesson ? withValue(scene.timeline.servers, i, scene.moment.servers[i]!) : server;
+    });
     this.#ring.draw(servers, scene.moment, scene.moving, this.#picked);
     if (!this.#logs.hidden && (scene.moment.place !== this.#lastPlace || scene.from < Infinity))
       this.#logs.draw(scene.timeline.servers, scene.moment);
     this.#drawQuorums(scene);
+    this.#drawClients(scene);
     this.#narrate(scene);
+  }
+
+  #drawClients({ moment, timeline }: Scene): void {
+    set(this.#clients, "hidden", this.#player.stage.lessonNumber !== clientsLesson);
+    if (this.#clients.hidden) return;
+    const operations = operationsOf(timeline, moment.place);
+    drawOnce(this.#clients, operations, () => clientRows(operations));
   }
 
   #drawQuorums({ moment, timeline }: Scene): void {
