@@ -72,7 +72,6 @@ func TestLearnPage(t *testing.T) {
 	tb := b.open(s.url + "learn/")
 	tb.view(390, 664, "light") // a phone's screen without the browser's bars
 	stageHas(t, tb, "a first leader", stageLeads)
-	tb.eval(`document.querySelector(".choices button").scrollIntoView({ block: "end" })`, nil)
 	tb.click(".choices button")
 	stopFirstLeader(t, tb)
 	waitText(t, tb, ".why", "Not quite", spreadTimeout)
@@ -258,7 +257,8 @@ func TestReloadKeepsTheScenario(t *testing.T) {
 }
 
 // Every lesson opens by its position, by its id, from a gap, from the picker, by "Next lesson" and by a shared link. At
-// each step it shows one picture and one primary button, which is in a phone's window and leads to its end.
+// each step it shows one picture and one primary button, which is in a phone's window and leads to its end. Before the
+// first step, the question and its answers are in that window.
 func TestEveryLessonOpensAndPlays(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -283,6 +283,8 @@ func TestEveryLessonOpensAndPlays(t *testing.T) {
 			tb.eval("void ("+route+")", nil)
 			waitText(t, tb, ".which", title, spreadTimeout)
 		}
+		waitText(t, tb, ".tasks .primary", "Skip the question", spreadTimeout)
+		waitInSight(t, tb, ".tasks legend, .choices button")
 		waitTrue(t, tb, title+" to end", stageTimeout, `(() => {
 			const shown = (selector) => [...document.querySelectorAll(selector)].filter((e) => e.checkVisibility());
 			const buttons = shown("main .primary, .narration button, .end:not([data-again]) .next");

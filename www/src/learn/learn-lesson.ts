@@ -27,6 +27,9 @@ export interface LessonContext {
   back(): void;
 }
 
+/** A phone held upright, whose window has no room for both the question and the step. learn.css has the same query. */
+const phone = matchMedia("(max-width: 60rem) and (min-height: 30.01rem)");
+
 export class LearnLesson extends HTMLElement {
   #goals: HTMLElement[] = [];
   #choices: HTMLButtonElement[] = [];
@@ -45,6 +48,14 @@ export class LearnLesson extends HTMLElement {
   #done = false;
   /** The number of goals that are reached. */
   #reached = 0;
+  /** True until the student guesses, skips the question, or reaches a goal. */
+  #isAsking = false;
+  #offered = { label: "", playing: false };
+
+  constructor() {
+    super();
+    phone.addEventListener("change", () => this.#drawPrimary());
+  }
 
   /** Shows a lesson, or the title and description of a scenario. */
   show({ lesson, title, text }: Opened, context: LessonContext): void {
@@ -58,6 +69,7 @@ export class LearnLesson extends HTMLElement {
       ),
     );
     this.#lesson = lesson;
+    this.#setAsking(lesson !== null);
     if (lesson) this.append(this.#tasks(lesson, context));
   }
 
@@ -94,8 +106,11 @@ export class LearnLesson extends HTMLElement {
     );
     choices.append(...inDisplayOrder(this.#choices, lesson.question.choices));
     let running: Promise<unknown> | undefined; // a second click must not repeat the step
-    const press = () => (running ??= context.takeStep().finally(() => (running = undefined)));
-    this.#primary = button("Continue", () => void press(), { class: "primary step" });
+    const press = () => {
+      if (!this.#offersSkip) running ??= context.takeStep().finally(() => (running = undefined));
+      this.#setAsking(false);
+    };
+    this.#primary = button("Continue", press, { class: "primary step" });
     this.#startOver = button("Start over", context.back, { class: "quiet", title: "To the beginning of this lesson" });
     const gap = gapOfLesson(lesson.number, context.gap);
     this.#nextLinks.replaceChildren(
@@ -153,6 +168,7 @@ export class LearnLesson extends HTMLElement {
       say(this.#hintButton, "Hint");
     }
     this.#answer((this.#done && this.#guess !== undefined) || reached >= (this.#lesson?.question.seen ?? Infinity));
+    if (reached > 0) this.#setAsking(false);
     if (reached > this.#reached) {
       // On a small screen the next goal may be out of view. Wait for the step's animation, during which the logs above
       // the goals can grow.
@@ -165,9 +181,27 @@ export class LearnLesson extends HTMLElement {
 
   /** Names the next action on the primary button. `label` is empty if only time has to pass. */
   offer(label: string, playing: boolean): void {
-    say(this.#primary, label || (playing ? "Watch…" : "Continue"));
-    set(this.#primary, "aria-disabled", !label && playing && "true"); // unlike disabled, it keeps the focus
+    this.#offered = { label, playing };
+    this.#drawPrimary();
     this.#startOver.hidden = label === "Start over";
+  }
+
+  /** On a phone the question comes first, and the primary button meanwhile only skips it. */
+  get #offersSkip(): boolean {
+    return this.#isAsking && phone.matches;
+  }
+
+  #setAsking(isAsking: boolean): void {
+    this.#isAsking = isAsking;
+    set(this, "data-asking", isAsking);
+    this.#drawPrimary();
+  }
+
+  #drawPrimary(): void {
+    const { label, playing } = this.#offered;
+    const action = this.#offersSkip ? "Skip the question" : label;
+    say(this.#primary, action || (playing ? "Watch…" : "Continue"));
+    set(this.#primary, "aria-disabled", !action && playing && "true"); // unlike disabled, it keeps the focus
   }
 
   /** Adopts a guess that was made in the teacher's poll. */
@@ -197,6 +231,7 @@ export class LearnLesson extends HTMLElement {
   #answer(revealed: boolean): void {
     const question = this.#lesson?.question;
     if (!question) return;
+    if (revealed || this.#guess !== undefined) this.#setAsking(false);
     this.#choices.forEach((choice, i) => {
       set(choice, "aria-pressed", String(i === this.#guess));
       set(choice, "data-right", revealed && i === question.right);
