@@ -96,9 +96,11 @@ func TestClassRunsTwoQuizzes(t *testing.T) {
 	teacher, link := b.openClass(s.url)
 	student, projector := b.openAs(link), b.open(s.url+"class/projector/")
 	name := studentIdentity(t, student).Name
+	student.clickText(".class-name button", "Keep")
 	student.eval(`((field) => { field.value = "0042"; field.dispatchEvent(new Event("input")); })(
 		document.querySelector("class-status label input"))`, nil)
 	teacher.front()
+	waitText(t, teacher, ".activities .now", "Lesson 1", loadTimeout)
 	pressInClass(t, teacher, "Start a poll")
 	waitText(t, student, ".class-ask", "I do not know", spreadTimeout)
 	student.click(".class-ask button.quiet")
@@ -159,6 +161,8 @@ func TestClass(t *testing.T) {
 		return types.tryEval(fmt.Sprintf(`(() => { document.querySelector("input").value = %q; document.querySelector("form").requestSubmit(); })()`, strings.ToLower(letters)), nil)
 	})
 	first, second := studentIdentity(t, scans), studentIdentity(t, types)
+	wantReadable(t, types, "class, name")
+	types.clickText(".class-name button", "Keep")
 	waitBoard(t, teacher, "both students", spreadTimeout, func(p []boardRow) bool {
 		return len(p) == 2 && p[0].Here &&
 			p[1].Here && p[0].Lesson == 1
@@ -173,7 +177,7 @@ func TestClass(t *testing.T) {
 		i := slices.IndexFunc(p, func(one boardRow) bool { return one.ID == first.ID })
 		return len(p) == 2 && i >= 0 && p[i].Name == "Zoë <b>" && slices.Equal(p[i].Lessons, []int{1})
 	}
-	waitBoard(t, teacher, "the first dot", spreadTimeout, done)
+	waitBoard(t, teacher, "the first lesson", spreadTimeout, done)
 
 	types.reload()
 	scans.reload()
@@ -191,15 +195,13 @@ func TestClass(t *testing.T) {
 	}
 
 	press := func(text string) { t.Helper(); pressInClass(t, teacher, text) }
+	waitText(t, teacher, ".activities .now", "Lesson 3", loadTimeout)
 	press("Start a poll")
 	waitText(t, types, ".class-ask", "I do not know", spreadTimeout)
 	wantReadable(t, types, "class, question")
 	types.click(".class-ask button")
-	waitText(t, teacher, ".answers", "1", spreadTimeout)
-	var question string // from lesson 1 or 3, depending on whether the board shows the students' progress yet
-	teacher.eval(`document.querySelector(".answers strong").textContent`, &question)
-	waitText(t, teacher, ".answers strong", "?", spreadTimeout)
-	waitText(t, types, ".class-ask", question, spreadTimeout)
+	waitText(t, teacher, ".answers", "1 of 2 answered", spreadTimeout)
+	waitText(t, types, ".class-ask", waitText(t, teacher, ".answers strong", "?", spreadTimeout), spreadTimeout)
 	teacher.view(1366, 650, "light") // a laptop, without the browser's own bars
 	waitTrue(t, teacher, "the bars to be in sight", spreadTimeout,
 		`document.querySelector(".answers").getBoundingClientRect().bottom + scrollY <= innerHeight`)
@@ -245,7 +247,8 @@ func TestClassFormsOneCluster(t *testing.T) {
 	teacher, link := b.openClass(s.url)
 	students := []*tab{b.openAs(link), b.openAs(link)}
 	waitBoard(t, teacher, "both students", loadTimeout, func(p []boardRow) bool { return len(p) == 2 })
-	waitText(t, teacher, ".activities", "The class is ready for the lab", loadTimeout)
+	teacher.chooseActivity("Gap 1:")
+	waitText(t, teacher, ".activities", "The lab is preloaded on 2 of 2 laptops", loadTimeout)
 	teacher.eval(`[...document.querySelectorAll("main button")].find((b) => b.textContent.startsWith("Form a cluster")).click()`, nil)
 	waitState(t, "the students' pages to be two of three servers", loadTimeout,
 		func(s State) bool { return len(s.Members) == 3 }, students...)
@@ -269,6 +272,7 @@ func TestClassFormsOneCluster(t *testing.T) {
 			return names === %q || names;
 		})()`, strings.Join(names, ",")))
 	}
+	waitText(t, teacher, ".activities", "2 of 2 joined as servers", spreadTimeout)
 	teacher.eval("classroom.to(6)", nil)
 	for _, one := range students {
 		waitText(t, one, ".which", "Lesson 6", loadTimeout)
@@ -278,8 +282,8 @@ func TestClassFormsOneCluster(t *testing.T) {
 	waitTrue(t, own, "the teacher's own room", loadTimeout, "!tabraft.state().room.guest")
 }
 
-// A student's Raft grants its vote to every candidate. The teacher's page names the violated rule, and the projector
-// shows the run anonymously.
+// A student's Raft grants its vote to every candidate. The teacher's page offers the run, and the projector shows it
+// anonymously, under the violated rule.
 func TestClassShowsMistake(t *testing.T) {
 	tier.Nightly(t)
 	s := startServer(t)
@@ -302,10 +306,10 @@ func TestClassShowsMistake(t *testing.T) {
 		t.Fatalf("the Raft broke no rule (%v)", err)
 	}
 	rule, _, _ = strings.Cut(strings.TrimSuffix(rule, "."), ":")
-	waitText(t, teacher, ".wrong", "1 student: “"+rule+"”", spreadTimeout)
+	waitText(t, teacher, ".problems", "Show on the projector", spreadTimeout)
 	projector := b.open(s.url + "class/projector/")
 	waitText(t, projector, ".here", "1 student", spreadTimeout)
-	teacher.eval(`document.querySelector(".wrong button").click()`, nil)
+	teacher.eval(`document.querySelector(".problems .project").click()`, nil)
 	if shown := waitText(t, projector, ".run", rule, spreadTimeout); contains(shown, who.Name) || !contains(shown, "S1") {
 		t.Errorf("the projector shows %q", shown)
 	}
@@ -377,7 +381,7 @@ func TestClassOfThirty(t *testing.T) {
 			teacher.reload()
 		}
 	}
-	people := waitBoard(t, teacher, "every dot", loadTimeout, func(p []boardRow) bool {
+	people := waitBoard(t, teacher, "every lesson", loadTimeout, func(p []boardRow) bool {
 		return all(p) && !slices.ContainsFunc(p, func(one boardRow) bool { return !one.Here || len(one.Lessons) < 6 })
 	})
 	for _, one := range students {

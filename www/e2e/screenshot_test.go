@@ -59,18 +59,25 @@ func TestScreenshot(t *testing.T) {
 	t.Run("class", func(t *testing.T) {
 		b := startBrowser(t, browserOptions{})
 		teacher, link := b.openClass(startServerAt(t, "").url)
-		for i := range 4 {
+		var students []*tab
+		for i, name := range []string{"Brave Otter", "Kind Seal", "Lucky Wren", "Swift Fox"} {
 			student := b.openAs(link)
 			studentIdentity(t, student)
 			waitTrue(t, student, "the lesson", loadTimeout, "stage.goals().length > 0")
 			if i > 0 {
 				student.eval(firstLesson, nil)
 			}
-			student.eval(fmt.Sprintf("stage.lesson(%d).then(() => stage.pause())", i+1), nil)
+			student.eval(fmt.Sprintf("classroom.rename(%q), stage.pause()", name), nil)
+			students = append(students, student)
 		}
 		teacher.front()
-		teacher.view(1200, 520, "light")
-		waitTrue(t, teacher, "the students", loadTimeout, "classroom.people().length === 4")
+		teacher.chooseActivity("Gap 1:")
+		teacher.clickText(".send", "Send everyone to gap 1")
+		for _, student := range students[:2] {
+			student.clickText("lab-tests .run", "Run part A")
+		}
+		waitText(t, teacher, "class-board", "2 need help", labBuildTimeout)
+		teacher.view(1200, 640, "light")
 		time.Sleep(5 * time.Second) // lets the board redraw
 		teacher.savePictures("class", "")
 	})

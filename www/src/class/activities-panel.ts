@@ -1,100 +1,140 @@
-// The teacher's controls for the whole class, the poll results, and the most common mistakes.
+// The teacher's controls for the whole class: what it is doing now, and where it goes next. One button is primary, and
+// leads through the hour. The file also draws the results of a poll.
 
 import { button, drawOnce, h, popover, say, set } from "../ui/dom";
-import { commonLesson, preloadText, mistakeText, type Poll } from "./board";
+import { preloadText, type Poll } from "./board";
 import type { Activities } from "./activities";
+import { findActivity, headingOf, type Activity, type Course } from "./course";
 
 export class ActivitiesPanel {
   #activities: Activities;
-  #lesson = h("select", { "aria-label": "Lesson" });
+  #title = h("strong");
+  #bar = h("progress", { "aria-label": "Progress of the class" });
+  #score = h("p", { class: "summary" });
+  #poll = button("", () => void this.#activities.advancePoll());
   #pause = button("Pause", () => this.#activities.togglePause(), {
     title: "Covers every student's screen until you resume",
-  });
-  #poll = button("", () => void this.#activities.advancePoll(Number(this.#lesson.value) || 1), {
-    title: "Asks the class this lesson's question",
   });
   #startQuiz = button("Start a 10-minute quiz", () => this.#activities.toggleQuiz(), {
     title: "Questions about a run of Raft, using the student's own code if there is any",
   });
   #endQuiz = button("End the quiz", () => this.#activities.toggleQuiz(), { hidden: true });
+  #formCluster: HTMLButtonElement;
+  #menu = h("select", { id: "next-activity" });
+  /** True from the teacher's own choice in the menu until the class is sent there. Otherwise the menu suggests one. */
+  #isChosen = false;
+  #send = h("button", { type: "button", class: "send" });
+  #note = h("p", { class: "summary", role: "status" });
   /** The poll results. They are placed above the board, because they do not fit below the buttons on a laptop. */
   readonly answers = h("section", { class: "panel answers", "aria-label": "Poll results", hidden: true });
-  #readiness = h("p", { class: "summary", role: "status" });
-  #mistakes = h("ul", { class: "wrong", "aria-label": "Common mistakes" });
   readonly element: HTMLElement;
 
-  constructor(
-    activities: Activities,
-    openRoom: () => void,
-    readonly showRun: (rule: string) => void,
-  ) {
+  constructor(activities: Activities, formCluster: () => void) {
     this.#activities = activities;
+    this.#formCluster = button("Form a cluster of all phones", formCluster, {
+      title: "Each student's page becomes a Raft server",
+    });
+    const more = popover("More", this.#startQuiz, this.#formCluster);
     this.element = h(
       "section",
       { class: "panel activities", "aria-label": "Class activities" },
-      this.#lesson,
       h(
         "div",
-        { class: "actions" },
-        button("Send everyone here", () => activities.sendToLesson(Number(this.#lesson.value))),
-        this.#poll,
-        this.#pause,
-        this.#endQuiz,
-        popover(
-          "More",
-          this.#startQuiz,
-          button("Form a cluster of all phones", openRoom, { title: "Each student's page becomes a Raft server" }),
-        ),
+        { class: "now" },
+        h("h2", {}, "Now"),
+        this.#title,
+        this.#bar,
+        this.#score,
+        h("div", { class: "actions" }, this.#poll, this.#endQuiz, this.#pause, more),
       ),
-      this.#readiness,
-      this.#mistakes,
-    );
-  }
-
-  /** Fills the lesson menu, and selects the lesson that most students are in. */
-  listLessons(): void {
-    this.#lesson.replaceChildren(
-      ...this.#activities.lessons.map(({ number, title }, i) =>
-        h("option", { value: number }, `Lesson ${i + 1}: ${title}`),
+      h(
+        "div",
+        { class: "next" },
+        h("h2", {}, h("label", { for: "next-activity" }, "Next activity")),
+        this.#menu,
+        this.#send,
+        this.#note,
       ),
     );
-    this.#lesson.value = String(commonLesson(this.#activities.room.people) || 1);
+    this.#menu.addEventListener("change", () => {
+      this.#isChosen = true;
+      this.draw();
+    });
+    this.#send.addEventListener("click", ({ detail: clicks }) => {
+      if (clicks > 1) return; // the second half of a double click would send the class one activity further
+      this.#isChosen = false;
+      activities.sendTo(this.#menu.value);
+      this.draw();
+    });
   }
 
   draw(): void {
-    const { room, paused, question, mistakes } = this.#activities;
-    this.#startQuiz.hidden = this.#activities.timeLeft > 0;
-    this.#endQuiz.hidden = !this.#startQuiz.hidden;
-    say(this.#readiness, preloadText(room.people));
+    const { room, paused, question, timeLeft } = this.#activities;
+    const isQuiz = timeLeft > 0;
+    const isAsking = room.broadcastValue("ask") !== "";
+    this.#drawNow();
+    this.#drawNext(isQuiz);
+    this.#startQuiz.hidden = this.#formCluster.hidden = isQuiz;
+    this.#startQuiz.closest("details")!.hidden = isQuiz;
+    this.#endQuiz.hidden = !isQuiz;
     say(this.#pause, paused ? "Resume" : "Pause");
-    set(this.#pause, "aria-pressed", String(paused));
-    say(this.#poll, room.broadcastValue("ask") ? "Show the answer" : question ? "Close the poll" : "Start a poll");
+    say(this.#poll, isAsking ? "Show the answer" : question ? "Close the poll" : "Start a poll");
+    this.#poll.hidden = !question && this.#activities.pollLesson === 0;
+    // The primary button ends whatever holds the class up, or else moves it on.
+    const primary = paused ? this.#pause : isQuiz ? this.#endQuiz : isAsking ? this.#poll : this.#send;
+    for (const one of [this.#pause, this.#endQuiz, this.#poll, this.#send])
+      one.classList.toggle("primary", one === primary);
     this.answers.hidden = !question;
-    drawOnce(this.answers, question, () =>
-      question ? [h("strong", {}, question.text), h("ol", {}, ...bars(question))] : [],
-    );
-    const title = "Shows a run with this mistake on the projector, anonymously";
-    drawOnce(this.#mistakes, mistakes, () =>
-      mistakes.map((one) =>
-        h(
-          "li",
-          {},
-          button(mistakeText(one), () => this.showRun(one.rule), { class: "quiet", title }),
-        ),
-      ),
-    );
+    drawOnce(this.answers, question, () => (question ? pollResults(question) : []));
+  }
+
+  #drawNow(): void {
+    const { title, totals } = this.#activities.now;
+    const [total] = totals;
+    say(this.#title, title || "No activity");
+    this.#bar.hidden = !total;
+    say(this.#score, total ? `${total.done} of ${total.of} ${total.text}` : "");
+    if (!total) return;
+    set(this.#bar, "max", total.of);
+    set(this.#bar, "value", total.done);
+  }
+
+  #drawNext(isQuiz: boolean): void {
+    const { course, room, next } = this.#activities;
+    drawOnce(this.#menu, course.length, () => menuGroups(course));
+    if (!this.#isChosen && next && this.#menu.value !== next.id) this.#menu.value = next.id;
+    const chosen = findActivity(course, this.#menu.value);
+    say(this.#send, chosen ? `Send everyone to ${chosen.label}` : "Loading the activities…");
+    this.#send.disabled = !chosen || isQuiz;
+    const readiness = chosen && chosen.kind !== "lesson" ? preloadText(room.people) : "";
+    say(this.#note, isQuiz ? "End the quiz first." : readiness);
   }
 }
 
-function bars({ choices, right }: Poll): HTMLElement[] {
+function menuGroups(course: Course): HTMLElement[] {
+  const groups: [string, (activity: Activity) => boolean][] = [
+    ["Lessons", ({ kind }) => kind === "lesson"],
+    ["Lab: fill the gaps in a Raft", ({ kind, service }) => kind === "gap" && !service],
+    ["Lab: fill the gaps in its services", ({ kind, service }) => kind === "gap" && service !== ""],
+    ["Lab: whole parts", ({ kind }) => kind === "part"],
+  ];
+  return groups.flatMap(([label, belongs]) => {
+    const options = course.filter(belongs).map((activity) => h("option", { value: activity.id }, headingOf(activity)));
+    return options.length > 0 ? [h("optgroup", { label }, ...options)] : [];
+  });
+}
+
+function pollResults({ text, choices, right, why, answered, of }: Poll): HTMLElement[] {
   const most = Math.max(1, ...choices.map(({ people }) => people));
-  return choices.map(({ text, people }, i) =>
+  const bars = choices.map((choice, i) =>
     h(
       "li",
       { "data-right": right === i },
-      text,
-      h("progress", { max: most, value: people, "aria-label": text }),
-      String(people),
+      h("span", {}, right === i ? `✓ ${choice.text}` : choice.text),
+      h("progress", { max: most, value: choice.people, "aria-label": choice.text }),
+      h("b", {}, String(choice.people)),
     ),
   );
+  const turnout = `${answered} of ${of} answered. Students who have guessed in the lesson are not asked again.`;
+  return [h("strong", {}, text), h("ol", {}, ...bars), h("p", { class: "summary" }, why ?? turnout)];
 }

@@ -1,5 +1,5 @@
-// The model of the activities for the whole class: lessons, polls, pauses and quizzes. It also derives the projector's
-// state.
+// The model of the activities for the whole class: lessons, gaps, parts, polls, pauses and quizzes. It also derives the
+// projector's state.
 
 import { inDisplayOrder } from "../ui/choices";
 import { Emitter } from "../ui/emitter";
@@ -11,33 +11,30 @@ import {
   countVotes,
   projectorMistakes,
   mistakes,
-  totals,
   type Poll,
-  type LessonTitle,
   type Mistake,
   type ProjectorState,
+  type Student,
 } from "./board";
 import type { Classroom } from "./classroom";
+import { findActivity, headingOf, type Activity, type Course } from "./course";
+import { commandLifetime, inClassCluster } from "./member";
 import { readQuestion, unknownGuess, unknownText, type Question } from "./question";
 import { quizzesOf } from "./results";
 import { formatCode } from "./crypto";
-
-/** The part of lab.json that this page needs. */
-export interface Lab {
-  tests: { id: string }[];
-  gaps: unknown[];
-  rules: Record<string, string>;
-}
+import { commonActivity, nextActivity, totals, type StepTotal } from "./standing";
 
 /** The duration of a quiz, in milliseconds. */
 const quizDuration = 10 * 60_000;
 
 export class Activities {
-  /** `lessons` and `lab` are empty until they have been loaded. */
-  lessons: readonly LessonTitle[] = [];
-  lab: Lab = { tests: [], gaps: [], rules: {} };
+  /** `course` and `rules`, which has the statement of each rule of Raft, are empty until they have been loaded. */
+  course: Course = [];
+  rules: Readonly<Record<string, string>> = {};
   /** Fires with the outcome of the teacher's last action. */
   readonly outcome = new Emitter<string>();
+  /** The latest value of `current` that was defined. */
+  #last: Activity | undefined;
 
   /** stage is the simulator, which supplies the lessons and their questions. */
   constructor(
@@ -45,10 +42,51 @@ export class Activities {
     readonly stage: Promise<Pick<Stage, "lesson">>,
   ) {}
 
-  /** Sends all students to a lesson. */
-  sendToLesson(lesson: number): void {
-    this.room.broadcast("go", `lesson ${lesson}`);
+  /** Sends all students to a destination: see "go" in member.ts. An open poll would cover it, so the poll ends. */
+  sendTo(destination: string): void {
+    for (const key of ["ask", "answer"]) if (this.room.broadcastValue(key)) this.room.broadcast(key, "");
+    this.room.broadcast("go", destination);
     this.outcome.emit("");
+  }
+
+  /** Where the teacher last sent the class, or "" if that was in an earlier session. */
+  get #destination(): string {
+    const [at, where] = this.room.stored.said["go"] ?? [0, ""];
+    return Date.now() - at > commandLifetime ? "" : where;
+  }
+
+  get #isCluster(): boolean {
+    return this.#destination.startsWith("room ");
+  }
+
+  /** The activity to which the class was sent, or else the one that most students are in. */
+  get current(): Activity | undefined {
+    if (this.#isCluster || this.timeLeft > 0) return undefined;
+    return findActivity(this.course, this.#destination) ?? commonActivity(this.room.people, this.course);
+  }
+
+  /** The activity to suggest next. After a quiz or a cluster, the class continues where it was. */
+  get next(): Activity | undefined {
+    this.#last = this.current ?? this.#last;
+    return nextActivity(this.room.people, this.course, this.#last);
+  }
+
+  /** What the class is doing, and how far it has come. The first total is about that activity itself. */
+  get now(): { title: string; totals: StepTotal[] } {
+    const { people } = this.room;
+    const { current } = this;
+    if (current) return { title: headingOf(current), totals: totals(people, this.course, current) };
+    if (this.timeLeft > 0) return { title: "Quiz", totals: [] };
+    if (!this.#isCluster) return { title: "", totals: [] };
+    const here = people.filter((one) => one.here);
+    const done = here.filter(({ activity }) => activity === inClassCluster).length;
+    const joined = { done, of: here.length, text: "joined as servers" };
+    return { title: "The class is one Raft cluster", totals: here.length > 0 ? [joined] : [] };
+  }
+
+  /** The number of the lesson whose question a new poll asks, or 0 if the current activity has no question. */
+  get pollLesson(): number {
+    return this.current?.lesson ?? 0;
   }
 
   get paused(): boolean {
@@ -90,23 +128,22 @@ export class Activities {
     if (test && this.timeLeft > 0) this.room.broadcast("exam", JSON.stringify({ ...test, ends: now }));
     else {
       this.room.broadcast("exam", JSON.stringify({ at: now, ends: now + quizDuration }));
-      this.room.broadcast("go", "exam");
-      for (const poll of ["ask", "answer"]) this.room.broadcast(poll, ""); // a poll's dialog would cover the quiz
+      this.sendTo("exam");
     }
   }
 
   /**
-   * Advances the poll: the first call asks a lesson's question, the second reveals the answer, and the third closes the
-   * poll.
+   * Advances the poll: the first call asks the question of pollLesson, the second reveals the answer, and the third
+   * closes the poll.
    */
-  async advancePoll(lesson: number): Promise<void> {
+  async advancePoll(): Promise<void> {
     const { room } = this,
       asked = readQuestion(room.broadcastValue("ask"));
     if (room.broadcastValue("answer") && !asked) {
       room.broadcast("answer", "");
       return;
     }
-    const known = await (await this.stage).lesson(asked?.lesson ?? lesson);
+    const known = await (await this.stage).lesson(asked?.lesson ?? this.pollLesson);
     const { text, choices, right, why } = known.question;
     const question: Question = { lesson: known.number, about: "", text, choices };
     // The explanation replaces the question's introduction.
@@ -118,18 +155,25 @@ export class Activities {
   get question(): Poll | undefined {
     const question = readQuestion(this.room.broadcastValue("ask") || this.room.broadcastValue("answer"));
     if (!question) return undefined;
+    const { people } = this.room;
     const { lesson, choices, ...words } = question,
-      given = countVotes(this.room.people, lesson, choices.length);
+      given = countVotes(people, lesson, choices.length);
     const counted = choices.map((text, i) => ({ text, people: given[i]! })),
-      unsure = this.room.people.filter(({ guesses }) => guesses[lesson] === unknownGuess).length;
+      unsure = people.filter(({ guesses }) => guesses[lesson] === unknownGuess).length;
     const shown = inDisplayOrder(counted, choices);
     if (words.right !== undefined) words.right = shown.indexOf(counted[words.right]!);
-    return { ...words, choices: unsure > 0 ? [...shown, { text: unknownText, people: unsure }] : shown };
+    const hasAnswered = ({ guesses }: Student) => guesses[lesson] !== undefined;
+    return {
+      ...words,
+      choices: unsure > 0 ? [...shown, { text: unknownText, people: unsure }] : shown,
+      answered: people.filter(hasAnswered).length,
+      of: people.filter((one) => one.here || hasAnswered(one)).length,
+    };
   }
 
   /** The rules that students' Rafts currently violate. */
   get mistakes(): Mistake[] {
-    return mistakes(this.room.people, this.lab.rules);
+    return mistakes(this.room.people, this.rules);
   }
 
   /** Fetches a run that violated a rule, for the projector. */
@@ -155,7 +199,7 @@ export class Activities {
       link,
       here: people.filter((one) => one.here).length,
       paused: this.paused,
-      totals: totals(people, this.lessons, this.lab.tests.length),
+      ...this.now,
       mistakes: projectorMistakes(this.mistakes),
       ...(question && { question }),
       ...(test && this.timeLeft > 0 && { test: { ends: test.ends, done, of: writing.length } }),

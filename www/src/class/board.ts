@@ -1,12 +1,13 @@
-// Pure functions that derive the content of the teacher's board and the projector from the roster and the time.
+// Derives the students' rows from the roster, and from them the poll's votes, the common mistakes and the export.
 
 import type { Result } from "../lab/exam/paper";
 import { count } from "../ui/labels";
+import type { Failure } from "../ui/progress";
 import { merge, getValue, type Facts } from "./facts";
-import { inClassCluster } from "./member";
 import { isRude, generatedName, normalizeName } from "./names";
 import { rowOf, type StoredClass } from "./roster";
 import { resultsOf, quizTime } from "./results";
+import type { StepTotal } from "./standing";
 
 /** A student's row on the board. */
 export interface Student {
@@ -17,14 +18,18 @@ export interface Student {
   here: boolean;
   /** When the student was last connected. */
   lastSeen: number;
-  /** The current activity: "lesson 3", "gap 2" or "". */
+  /** The current activity: an Activity's id, "lab", inClassCluster or "". */
   activity: string;
-  /** When the student last finished something or changed activity. */
+  /** When the student last finished something or changed activity, or when the last pause ended if that is later. */
   lastProgress: number;
   lessons: number[];
   gaps: number[];
-  /** The passed tests, by id. */
+  /** The tests of the Raft that have passed at some time, by id. */
   tests: string[];
+  /** The number of passed tests of each service, by the letter of its part. */
+  serviceTests: Record<string, number>;
+  /** What failed in the student's latest run in the lab. */
+  failure: Failure | undefined;
   /** The rules that the latest runs of the student's Raft violated. */
   broken: string[];
   /** The student's answer to each lesson's question, by lesson number. */
@@ -38,17 +43,17 @@ export interface Student {
 
 /** A student who is disconnected for less than this many milliseconds is assumed to be loading a page. */
 const reloadGrace = 20_000;
-/** A student counts as stuck after this many milliseconds without progress. */
-export const stuckAfter = 5 * 60_000;
 /** The projector shows a mistake only if at least this many students have made it, so that nobody can be identified. */
 const minAnonymousGroup = 2;
+/** The maximum length of a Failure's title. */
+const maxTitleLength = 80;
 
 /**
  * Returns the board's rows, sorted by name. `present` holds the ids of the students who have a page open. `opened` is
  * when the teacher's page connected. Students get reloadGrace from then on to reconnect before they count as away.
  */
 export function studentsOf(
-  { people }: Pick<StoredClass, "people">,
+  { people, said }: Pick<StoredClass, "people" | "said">,
   present: ReadonlySet<string>,
   now: number,
   opened = 0,
@@ -60,9 +65,12 @@ export function studentsOf(
     rows.set(row, merge(rows.get(row) ?? {}, facts));
     if (present.has(id)) here.add(row);
   }
+  // Nobody can make progress during a pause.
+  const resumed = getValue(said, "pause") === "on" ? now : (said["pause"]?.[0] ?? 0);
   const all = [...rows]
     .filter(([, facts]) => getValue(facts, ".out") !== "yes")
-    .map(([id, facts]) => studentRow(id, facts, here.has(id), now, opened));
+    .map(([id, facts]) => studentRow(id, facts, here.has(id), now, opened))
+    .map((student) => ({ ...student, lastProgress: Math.max(student.lastProgress, resumed) }));
   return numberDuplicates(all.sort((a, b) => a.name.localeCompare(b.name) || (a.id < b.id ? -1 : 1)));
 }
 
@@ -76,7 +84,7 @@ function studentRow(id: string, facts: Facts, present: boolean, now: number, ope
       .map(Number)
       .sort((a, b) => a - b);
   const moves = Object.entries(facts)
-    .filter(([key]) => /^(?:place|\.came|(?:lesson|gap|test) .*)$/.test(key))
+    .filter(([key]) => /^(?:place|\.came|(?:lesson|gap|test|part) .*)$/.test(key))
     .map(([, [at]]) => at);
   const seen = present ? now : (facts[".seen"]?.[0] ?? Math.max(...Object.values(facts).map(([at]) => at))),
     name = normalizeName(getValue(facts, "name"));
@@ -91,16 +99,34 @@ function studentRow(id: string, facts: Facts, present: boolean, now: number, ope
     lessons: numbers("lesson"),
     gaps: numbers("gap"),
     tests: of("test").sort(),
+    serviceTests: numbersOf(facts, "part "),
+    failure: readFailure(facts, of("broken").sort()),
     broken: of("broken").sort(),
-    guesses: Object.fromEntries(
-      Object.keys(facts)
-        .filter((key) => key.startsWith("guess "))
-        .map((key) => [key.slice(6), Number(getValue(facts, key))]),
-    ),
+    guesses: numbersOf(facts, "guess "),
     laptop: getValue(facts, "laptop") === "yes",
     lab: getValue(facts, "lab") === "ready",
     results: resultsOf(facts),
   };
+}
+
+/** Returns the numeric values of the keys that have a prefix, by the rest of the key. */
+function numbersOf(facts: Facts, prefix: string): Record<string, number> {
+  const entries = Object.keys(facts)
+    .filter((key) => key.startsWith(prefix))
+    .map((key) => [key.slice(prefix.length), Number(getValue(facts, key))] as const);
+  return Object.fromEntries(entries.filter(([, value]) => Number.isSafeInteger(value)));
+}
+
+/** Returns the Failure that a student's page has reported. Pages of earlier versions report only `broken` rules. */
+function readFailure(facts: Facts, broken: readonly string[]): Failure | undefined {
+  if (!facts["failure"]) return broken[0] ? { title: "A test fails", why: "", rule: broken[0] } : undefined;
+  try {
+    const { title, why, rule } = JSON.parse(getValue(facts, "failure")) as Record<string, unknown>;
+    if (typeof title !== "string" || typeof why !== "string" || typeof rule !== "string") return undefined;
+    return { title: title.slice(0, maxTitleLength), why, rule };
+  } catch {
+    return undefined; // the value is empty while nothing fails
+  }
 }
 
 /** Appends numbers to duplicate names. */
@@ -114,112 +140,22 @@ function numberDuplicates(people: Student[]): Student[] {
 }
 
 /** Returns a student's name as the board shows it, or "". */
-export function nameOnBoard(kept: Pick<StoredClass, "people">, id: string): string {
+export function nameOnBoard(kept: Pick<StoredClass, "people" | "said">, id: string): string {
   const row = rowOf(kept.people, id);
   return studentsOf(kept, new Set(), 0).find((one) => one.id === row)?.name ?? "";
 }
 
-/** Formats a duration: "now", "3 min", "2 h". */
-function formatDuration(ms: number): string {
-  const minutes = Math.floor(ms / 60_000);
-  return minutes < 1
-    ? "now"
-    : minutes < 100
-      ? `${minutes} min`
-      : minutes < 48 * 60
-        ? `${Math.round(minutes / 60)} h`
-        : `${Math.round(minutes / 1440)} days`;
-}
-
-/** Reports whether a connected student has made no progress for stuckAfter. */
-export function isStuck({ here, lastProgress: moved, activity: work }: Student, now: number): boolean {
-  return here && work !== "" && work !== inClassCluster && now - moved >= stuckAfter;
-}
-
-/**
- * Returns the label of an activity. A lesson is labeled by its position in `lessons`, not by its permanent number:
- * lesson 105 may be the eleventh.
- */
-function activityLabel(work: string, lessons: readonly number[]): string {
-  if (work === inClassCluster) return "class cluster";
-  const at = lessons.findIndex((number) => work === `lesson ${number}`);
-  return at < 0 ? work : `lesson ${at + 1}`;
-}
-
-/** Returns a student's activity, and whether the student is stuck or away. */
-export function statusText(person: Student, now: number, lessons: readonly number[]): string {
-  const { here, lastSeen: seen, lastProgress: moved } = person,
-    work = activityLabel(person.activity, lessons);
-  if (!here) return `away${now - seen < 60_000 ? "" : ` for ${formatDuration(now - seen)}`}`;
-  return isStuck(person, now) ? `${work}, stuck for ${formatDuration(now - moved)}` : work;
-}
-
-/** Summarizes in one line how many students are connected, and who is stuck. */
-export function headline(people: readonly Student[], now: number): string {
-  const here = people.filter((one) => one.here),
-    stuck = here.filter((one) => isStuck(one, now)).sort((a, b) => a.lastProgress - b.lastProgress);
-  if (people.length === 0) return "Nobody is here yet.";
-  const names = stuck.slice(0, 3).map(({ name }) => name),
-    more = stuck.length - names.length;
-  const everyone = count(people.length, "student"),
-    attendance = here.length === people.length ? everyone : `${here.length} of ${everyone}`;
-  const trouble =
-    stuck.length === 0 ? "Nobody is stuck" : `Stuck: ${names.join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
-  return `${attendance} here. ${trouble}.`;
-}
-
-/** Says how many laptops have preloaded the lab, or "" if there are none. */
+/** Says which of the connected students can open the lab at once, and which cannot run it. */
 export function preloadText(people: readonly Student[]): string {
-  const laptops = people.filter((one) => one.here && one.laptop),
-    ready = laptops.filter((one) => one.lab).length;
-  if (laptops.length === 0) return "";
-  return ready === laptops.length
-    ? "The class is ready for the lab."
-    : `The lab is preloaded on ${ready} of ${count(laptops.length, "laptop")}.`;
-}
-
-/** A bar on the projector: a step of the course, and how many students have completed it. */
-export interface StepTotal {
-  text: string;
-  done: number;
-  of: number;
-}
-
-/**
- * A lesson's title and its permanent number. Links and stored progress use that number, while the pages show the
- * lesson's position in the course.
- */
-export interface LessonTitle {
-  number: number;
-  title: string;
-}
-
-/** Returns the lesson that most students are in. */
-export function commonLesson(people: readonly Student[]): number {
-  const at = new Map<number, number>();
-  for (const { activity: work, here } of people)
-    if (here && work.startsWith("lesson ")) at.set(Number(work.slice(7)), (at.get(Number(work.slice(7))) ?? 0) + 1);
-  return [...at].sort(([a, one], [b, other]) => other - one || b - a)[0]?.[0] ?? 0;
-}
-
-/** Returns the totals for the projector: the most common lesson, the one before it, and the progress in the lab. */
-export function totals(people: readonly Student[], lessons: readonly LessonTitle[], tests: number): StepTotal[] {
-  const of = people.length,
-    common = commonLesson(people),
-    index = lessons.findIndex(({ number }) => number === common);
-  const all: StepTotal[] = lessons.slice(Math.max(0, index - 1), index + 1).map(({ number, title }, i) => ({
-    text: `finished lesson ${Math.max(0, index - 1) + i + 1}: ${title}`,
-    done: people.filter((one) => one.lessons.includes(number)).length,
-    of,
-  }));
-  const gaps = Math.max(0, ...people.flatMap((one) => one.gaps));
-  for (const gap of [gaps - 1, gaps])
-    if (gap > 0)
-      all.push({ text: `filled gap ${gap}`, done: people.filter((one) => one.gaps.includes(gap)).length, of });
-  const passed = people.filter((one) => one.tests.length > 0);
-  if (passed.length > 0)
-    all.push({ text: `passed all ${tests} tests`, done: passed.filter((one) => one.tests.length >= tests).length, of });
-  return all.slice(-4);
+  const here = people.filter((one) => one.here);
+  const laptops = here.filter((one) => one.laptop);
+  const ready = laptops.filter((one) => one.lab).length;
+  const phones = here.length - laptops.length;
+  const sentences = [
+    laptops.length > 0 && `The lab is preloaded on ${ready} of ${count(laptops.length, "laptop")}.`,
+    phones > 0 && `${count(phones, "student has", "students have")} no laptop, which the lab needs.`,
+  ];
+  return sentences.filter(Boolean).join("\n");
 }
 
 /** A rule, and how many students' Rafts violate it. */
@@ -257,6 +193,8 @@ export interface ProjectorState {
   link: string;
   here: number;
   paused: boolean;
+  /** What the class is doing, or "". */
+  title: string;
   totals: StepTotal[];
   mistakes: Mistake[];
   question?: Poll;
@@ -269,6 +207,9 @@ export interface Poll {
   about: string;
   text: string;
   choices: { text: string; people: number }[];
+  /** How many students have answered, and how many have answered or are connected. */
+  answered: number;
+  of: number;
   right?: number;
   why?: string;
 }

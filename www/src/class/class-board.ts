@@ -1,25 +1,30 @@
-// <class-board> shows a row per student, with the current activity and a dot for each lesson, gap and test. Clicking a
-// name opens a dialog to rename, merge or remove the student.
+// <class-board> shows who needs help and with what, and below that a row per student with three counts. Clicking a name
+// opens the student's details.
 
-import { button, dialog, drawOnce, h, say, set } from "../ui/dom";
-import { headline, isStuck, statusText, type Student } from "./board";
-import type { Classroom } from "./classroom";
+import { button, drawOnce, h, say, set } from "../ui/dom";
+import { count } from "../ui/labels";
+import type { Activities } from "./activities";
+import type { Student } from "./board";
+import type { Course } from "./course";
+import { headline, isStuck, needsHelp, problemsOf, statusText, type Problem } from "./help";
+import { courseInUse, isWaiting, scoresOf, type Score } from "./standing";
+import { StudentDialog } from "./student-dialog";
 
-/** The lessons (by number), gaps and tests that a student can complete, in order. */
-export interface Course {
-  lessons: readonly number[];
-  gaps: number;
-  tests: readonly string[];
-}
+/** The board shows this many problems, and this many names for each. The students' rows have the rest. */
+const maxProblems = 4;
+const maxNames = 8;
 
 export class ClassBoard extends HTMLElement {
-  #room!: Classroom;
-  #headline = h("h2", { role: "status" });
+  #activities!: Activities;
+  #showRun!: (rule: string) => void;
+  #headline = h("h2");
+  #problems = h("ul", { class: "problems", "aria-label": "Who needs help" });
+  #moreProblems = h("p", { class: "summary" });
   #rows = new Map<string, HTMLTableRowElement>();
   #body = h("tbody");
   #table = h(
     "table",
-    {},
+    { "aria-label": "Students" },
     h(
       "thead",
       {},
@@ -28,117 +33,122 @@ export class ClassBoard extends HTMLElement {
     this.#body,
   );
   #removed = h("p", { class: "removed" });
-  #dialog = dialog({ "aria-labelledby": "person-title" });
+  #dialog!: StudentDialog;
 
-  begin(room: Classroom): void {
-    this.#room = room;
-    this.append(this.#headline, this.#table, this.#removed, this.#dialog);
+  /** `showRun` puts a run that violated a rule on the projector. */
+  begin(activities: Activities, showRun: (rule: string) => void): void {
+    this.#activities = activities;
+    this.#showRun = showRun;
+    this.#dialog = new StudentDialog(activities);
+    this.append(
+      h("div", { role: "status" }, this.#headline),
+      this.#problems,
+      this.#moreProblems,
+      this.#table,
+      this.#removed,
+      this.#dialog.element,
+    );
   }
 
-  draw(people: readonly Student[], course: Course): void {
+  draw(): void {
+    const { room, course, rules } = this.#activities;
+    const { people } = room;
     const now = Date.now();
-    say(this.#headline, headline(people, now));
+    say(this.#headline, headline(people, course, now));
+    this.#drawProblems(problemsOf(people, course, rules, now));
+    this.#drawTable(people, courseInUse(course, people), now);
+    this.#drawRemoved();
+    this.#dialog.draw();
+  }
+
+  #drawProblems(problems: readonly Problem[]): void {
+    const shown = problems.slice(0, maxProblems);
+    const others = problems.slice(maxProblems).flatMap(({ students }) => students).length;
+    this.#problems.hidden = shown.length === 0;
+    drawOnce(this.#problems, shown, () => shown.map((problem) => this.#card(problem)));
+    say(
+      this.#moreProblems,
+      others > 0 ? `The list below marks ${count(others, "more student")} with other problems.` : "",
+    );
+  }
+
+  #card({ title, why, rule, students }: Problem): HTMLElement {
+    const names = students.slice(0, maxNames).map(({ id, name, waited }) => {
+      const element = button("", () => this.#dialog.open(id));
+      element.append(h("span", { translate: "no" }, name), waited && ` · ${waited}`);
+      return element;
+    });
+    const more = students.length > maxNames ? [h("span", {}, `and ${students.length - maxNames} more`)] : [];
+    const project = button("Show on the projector", () => this.#showRun(rule), {
+      class: "quiet project",
+      title: "Shows a run with this mistake, without a name",
+      hidden: rule === "",
+    });
+    return h(
+      "li",
+      { "data-stuck": students.some(({ waited }) => waited !== "") },
+      h("h3", {}, title),
+      h("p", {}, why),
+      h("div", { class: "actions" }, ...names, ...more, project),
+    );
+  }
+
+  #drawTable(people: readonly Student[], course: Course, now: number): void {
     this.#table.hidden = people.length === 0;
     this.#rows = new Map(people.map(({ id }) => [id, this.#rows.get(id) ?? h("tr")]));
-    for (const person of people) this.#drawRow(this.#rows.get(person.id)!, person, now, course);
-    const elements = [...this.#rows.values()];
-    if (
-      elements.some((element, i) => element !== this.#body.children[i]) ||
-      elements.length !== this.#body.children.length
-    )
-      this.#body.replaceChildren(...elements);
-    const { removed } = this.#room;
+    for (const person of people) this.#drawRow(this.#rows.get(person.id)!, person, course, now);
+    const rows = [...this.#rows.values()];
+    const { children } = this.#body;
+    if (rows.length !== children.length || rows.some((row, i) => row !== children[i]))
+      this.#body.replaceChildren(...rows);
+  }
+
+  #drawRow(row: HTMLTableRowElement, person: Student, course: Course, now: number): void {
+    const status = statusText(person, course, now);
+    const scores = scoresOf(person, course);
+    set(row, "data-state", stateOf(person, course, now));
+    drawOnce(row, [person.name, status, scores], () => [
+      h(
+        "th",
+        { scope: "row" },
+        button(person.name, () => this.#dialog.open(person.id), { class: "quiet", translate: "no", title: "Details" }),
+      ),
+      h("td", { class: "status" }, status),
+      scoreCell(scores.lessons, "lessons"),
+      scoreCell(scores.gaps, "gaps"),
+      scoreCell(scores.tests, "tests"),
+    ]);
+  }
+
+  #drawRemoved(): void {
+    const { room } = this.#activities;
+    const { removed } = room;
     this.#removed.hidden = removed.length === 0;
     drawOnce(this.#removed, removed, () => [
       "Removed: ",
       ...removed.flatMap(({ id, name }) => [
         `${name} `,
-        button("Restore", () => this.#room.remove(id, false), { "aria-label": `Restore ${name}` }),
+        button("Restore", () => room.remove(id, false), { "aria-label": `Restore ${name}` }),
         " ",
       ]),
     ]);
   }
-
-  #drawRow(row: HTMLTableRowElement, person: Student, now: number, course: Course): void {
-    const { name, here } = person,
-      { lessons, gaps, tests } = course,
-      words = statusText(person, now, lessons);
-    set(row, "data-here", here);
-    set(row, "data-stuck", isStuck(person, now));
-    drawOnce(row, [name, words, person.lessons, person.gaps, person.tests, course], () => [
-      h(
-        "th",
-        { scope: "row" },
-        button(name, () => this.#open(person), { class: "quiet", translate: "no" }),
-      ),
-      h("td", { class: "now" }, words),
-      dots(
-        "lessons",
-        lessons.map((lesson) => person.lessons.includes(lesson)),
-      ),
-      dots(
-        "gaps",
-        Array.from({ length: gaps }, (_, i) => person.gaps.includes(i + 1)),
-      ),
-      dots(
-        "tests",
-        tests.map((test) => person.tests.includes(test)),
-      ),
-    ]);
-  }
-
-  /** Opens the dialog for a student. */
-  #open({ id, name }: Student): void {
-    const field = h("input", { type: "text", maxlength: 30, value: name, "aria-label": "Name", autocomplete: "off" });
-    const others = this.#room.people.filter((one) => one.id !== id),
-      same = h(
-        "select",
-        { "aria-label": "Merge with" },
-        h("option", { value: "" }, "Merge with…"),
-        ...others.map((one) => h("option", { value: one.id }, one.name)),
-      );
-    const form = h("form", { class: "actions" }, field, h("button", { type: "submit", class: "primary" }, "Rename"));
-    const done = (what: () => void) => () => {
-      this.#dialog.close();
-      what();
-    };
-    form.addEventListener("submit", (event) => {
-      event.preventDefault();
-      done(() => this.#room.rename(id, field.value))();
-    });
-    same.addEventListener(
-      "change",
-      done(() => this.#room.mergeRows(id, same.value)),
-    );
-    this.#dialog.replaceChildren(
-      h("h2", { id: "person-title" }, name),
-      form,
-      h("p", { hidden: others.length === 0 }, "If this student joined twice, merge the two rows:"),
-      same,
-      h(
-        "div",
-        { class: "actions" },
-        button(
-          "Remove from the class",
-          done(() => this.#room.remove(id, true)),
-          { class: "danger" },
-        ),
-        button("Close", () => this.#dialog.close()),
-      ),
-    );
-    same.hidden = others.length === 0;
-    this.#dialog.showModal();
-  }
 }
 
-function dots(what: string, done: readonly boolean[]): HTMLElement {
+function stateOf(person: Student, course: Course, now: number): string {
+  if (!person.here) return "away";
+  if (isStuck(person, course, now)) return "stuck";
+  if (needsHelp(person, course, now)) return "failing";
+  return isWaiting(person, course) ? "finished" : "working";
+}
+
+/** The unit appears only on a phone, where the table has no column headings. */
+function scoreCell({ done, of }: Score, unit: string): HTMLElement {
   return h(
     "td",
-    { class: `dots ${what}` },
-    h(
-      "span",
-      { role: "img", "aria-label": `${done.filter((one) => one).length} of ${done.length} ${what}` },
-      ...done.map((one) => h("i", { "data-on": one })),
-    ),
+    { class: "score", "data-none": done === 0 },
+    h("b", {}, String(done)),
+    ` of ${of}`,
+    h("span", { class: "unit" }, ` ${unit}`),
   );
 }

@@ -1,11 +1,12 @@
 // <class-status> is a student's item in the header: the name, the number of completed steps, and the connection to the
-// teacher. Clicking it opens a card with details. It also shows the dialogs for pauses and polls.
+// teacher. Clicking it opens a card with details. It also shows the dialogs that the teacher's commands open.
 
 import { inDisplayOrder } from "../ui/choices";
 import { button, drawOnce, h, say, set } from "../ui/dom";
 import { progress } from "../ui/progress";
 import { qrCode } from "../ui/qr";
-import { shareableLinks } from "../ui/site";
+import { at, shareableLinks } from "../ui/site";
+import { pathOf } from "./course";
 import type { Member } from "./member";
 import { generatedName } from "./names";
 import { readQuestion, unknownGuess, unknownText, type Question } from "./question";
@@ -55,6 +56,7 @@ export class ClassStatus extends HTMLElement {
     h("p", {}, "Your teacher has paused the class."),
   );
   #question = h("dialog", { class: "class-ask" });
+  #labNote = h("dialog", { class: "class-lab", "aria-label": "The class is in the lab" });
   #shownPoll = "";
   #paused = false;
   #wasPlaying = false;
@@ -98,7 +100,7 @@ export class ClassStatus extends HTMLElement {
       this.#device,
     );
     this.append(this.#open, this.#card);
-    document.body.append(this.#pauseDialog, this.#question);
+    document.body.append(this.#pauseDialog, this.#question, this.#labNote);
     // Only the teacher can end a pause.
     this.#pauseDialog.addEventListener("cancel", (event) => event.preventDefault());
     this.#pauseDialog.addEventListener("close", () => {
@@ -152,6 +154,27 @@ export class ClassStatus extends HTMLElement {
       this.#pauseDialog.close();
       if (this.#wasPlaying) stage?.play();
     }
+  }
+
+  /** Tells a student on a phone that the class has gone to an activity of the lab, and how to follow on a laptop. */
+  showLabNote(activity: string, code: string): void {
+    const address = h("strong", { translate: "no" }, at("join").replace(/^https?:\/\//, ""));
+    this.#labNote.replaceChildren(
+      h("h2", {}, `The class is at ${activity} of the lab`),
+      h("p", {}, "Writing code needs a laptop. Work with a neighbor, or join on a laptop with this address and code:"),
+      h("p", { class: "typed" }, address, h("strong", { translate: "no" }, code)),
+      h(
+        "div",
+        { class: "actions" },
+        button("Stay here", () => this.closeLabNote(), { class: "primary" }),
+        button("Open the lab anyway", () => location.assign(at(pathOf(activity))), { class: "quiet" }),
+      ),
+    );
+    this.#labNote.showModal();
+  }
+
+  closeLabNote(): void {
+    this.#labNote.close();
   }
 
   /**

@@ -2,26 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { toLink } from "../ui/bytes";
-import type { Lesson } from "../learn/stage";
-import {
-  countVotes,
-  projectorMistakes,
-  commonLesson,
-  headline,
-  preloadText,
-  progressCsv,
-  mistakeText,
-  mistakes,
-  nameOnBoard,
-  studentsOf,
-  statusText,
-  totals,
-} from "./board";
-import type { Classroom } from "./classroom";
-import { merge, put, readFacts, getValue, type Facts } from "./facts";
+import { countVotes, projectorMistakes, progressCsv, mistakeText, mistakes, nameOnBoard, studentsOf } from "./board";
+import { merge, put, readFacts, type Facts } from "./facts";
 import { codeOfClass, newClass, readClass, writeClass } from "./storage";
-import { Activities } from "./activities";
-import { inClassCluster, Member, newMembership, studentKeys, type MembershipStorage } from "./member";
+import { Member, newMembership, studentKeys, type MembershipStorage } from "./member";
 import { isRude, generatedName, normalizeName } from "./names";
 import { readQuestion } from "./question";
 import { maxStudents, Roster, rowOf } from "./roster";
@@ -150,8 +134,9 @@ test("names are normalized, and offensive ones are rejected", () => {
     member = new Member(storage, () => noon);
   assert.equal(member.name, generatedName(ann));
   assert.notEqual(member.rename("fuck"), "");
+  assert.equal(member.membership?.unnamed, true);
   assert.equal(member.rename(" Zoë "), "");
-  assert.equal(member.name, "Zoë");
+  assert.deepEqual([member.name, member.membership?.unnamed], ["Zoë", false]);
   assert.equal(
     studentsOf(classOf({ [ann]: factsAt({ name: [0, "sh1t"] }) }), new Set(), noon)[0]!.name,
     generatedName(ann),
@@ -220,14 +205,6 @@ test("servers in the class's cluster get the students' names from the board", ()
   assert.deepEqual([member.membership?.room, member.boardName], ["", "Ann 2"]);
 });
 
-test("students in the class's cluster never count as stuck", () => {
-  const roster = classOf({ [ann]: factsAt({ name: [0, "Ann"], place: [1, inClassCluster] }) });
-  const now = noon + 20 * minute,
-    [person] = studentsOf(roster, roster.present, now);
-  assert.equal(headline([person!], now), "1 student here. Nobody is stuck.");
-  assert.equal(statusText(person!, now, [1]), "class cluster");
-});
-
 test("a student's second device receives the name and the progress", () => {
   const roster = classOf({ [ann]: factsAt({ name: [1, "Ann"], "lesson 1": [1, "done"] }) });
   const storage = storageOf(ann),
@@ -280,41 +257,18 @@ test("at most two laptops preload the lab at a time", () => {
   assert.deepEqual(roster.nextToLoad(noon + minute), [ann, bob]);
   assert.deepEqual(roster.nextToLoad(noon + minute), []);
   assert.deepEqual([roster.messageFor(ann, noon).load, roster.messageFor(cleo, noon).load], [true, undefined]);
-  assert.equal(preloadText(studentsOf(roster, roster.present, noon)), "The lab is preloaded on 0 of 3 laptops.");
   roster.receive(page(ann), { told: factsAt({ lab: [2, "ready"] }) }, noon);
   assert.deepEqual(roster.nextToLoad(noon + minute), [cleo]);
-  roster.left(page(cleo), noon);
-  roster.receive(page(bob), { told: factsAt({ lab: [2, "ready"] }) }, noon);
-  assert.equal(preloadText(studentsOf(roster, roster.present, noon + minute)), "The class is ready for the lab.");
 });
 
-test("the board shows who is stuck and who is away", () => {
-  const roster = classOf({
-    [ann]: factsAt({ name: [0, "Ann"], place: [1, "lesson 4"], "lesson 3": [1, "done"] }),
-    [bob]: factsAt({ name: [0, "Bob"], place: [7, "lesson 105"] }),
-    [cleo]: factsAt({ name: [0, "Cleo"], place: [1, "lesson 1"] }),
-  });
-  roster.left(page(cleo), noon + 2 * minute);
-  const at = (minutes: number) => {
-    const now = noon + minutes * minute,
-      people = studentsOf(roster, roster.present, now);
-    return [headline(people, now), ...people.map((one) => statusText(one, now, [1, 2, 105, 4]))];
-  };
-  assert.deepEqual(at(2.1), ["3 students here. Nobody is stuck.", "lesson 4", "lesson 3", "lesson 1"]);
-  assert.deepEqual(at(8), [
-    "2 of 3 students here. Stuck: Ann.",
-    "lesson 4, stuck for 7 min",
-    "lesson 3",
-    "away for 6 min",
-  ]);
-  roster.lost(noon + 9 * minute);
-  assert.equal(
-    studentsOf(roster, roster.present, noon + 20 * minute, noon + 20 * minute).filter(({ here }) => here).length,
-    3,
-  ); // the teacher's page has just reconnected
+test("students count as here while they reconnect to the teacher's page", () => {
+  const roster = classOf({ [ann]: factsAt({ name: [0, "Ann"] }) });
+  roster.lost(noon);
+  const isHere = (opened: number) => studentsOf(roster, roster.present, noon + 20 * minute, opened)[0]!.here;
+  assert.deepEqual([isHere(noon), isHere(noon + 20 * minute)], [false, true]);
 });
 
-test("the projector shows totals and common mistakes, but no names", () => {
+test("the projector shows votes and common mistakes, but no names", () => {
   const at = (place: string, more: Record<string, [number, string]> = {}) =>
       factsAt({ name: [0, "Secret"], place: [1, place], ...more }),
     done: [number, string] = [1, "done"];
@@ -335,14 +289,7 @@ test("the projector shows totals and common mistakes, but no names", () => {
     }),
     [cleo]: at("lesson 1", { "guess 2": [1, "2"] }),
   });
-  const people = studentsOf(roster, roster.present, noon),
-    lessons = ["A leader appears", "A write"].map((title, i) => ({ number: i + 1, title }));
-  assert.equal(commonLesson(people), 2);
-  assert.deepEqual(totals(people, lessons, 28), [
-    { text: "finished lesson 1: A leader appears", done: 2, of: 3 },
-    { text: "finished lesson 2: A write", done: 1, of: 3 },
-    { text: "filled gap 1", done: 1, of: 3 },
-  ]);
+  const people = studentsOf(roster, roster.present, noon);
   const all = mistakes(people, {
     "double-vote": "A server votes for at most one candidate in a term: only a new term clears votedFor.",
     alone: "Only one.",
@@ -353,32 +300,6 @@ test("the projector shows totals and common mistakes, but no names", () => {
   ]);
   assert.equal(projectorMistakes(all).length, 1); // showing a mistake that only one student made could identify them
   assert.deepEqual(countVotes(people, 2, 3), [1, 0, 2]);
-});
-
-test("a poll advances from the question to the answer, and then closes", async () => {
-  const roster = classOf({ [ann]: factsAt({ name: [0, "Ann"], "guess 3": [1, "1"] }) });
-  const room = {
-    people: studentsOf(roster, roster.present, noon),
-    broadcastValue: (key: string) => getValue(roster.said, key),
-    broadcast: (key: string, what: string) => roster.broadcast(key, what, noon),
-  };
-  const question = { text: "Who leads?", choices: ["S1", "S2"], right: 1, why: "It has the votes." };
-  const lesson = (number: number) => Promise.resolve({ number, text: ["", "S2 asks."], question } as unknown as Lesson);
-  const activities = new Activities(room as unknown as Classroom, Promise.resolve({ lesson }));
-  const asked = {
-    about: "S2 asks.",
-    text: "Who leads?",
-    choices: [
-      { text: "S2", people: 1 }, // in the order of the lesson's page
-      { text: "S1", people: 0 },
-    ],
-  };
-  await activities.advancePoll(3);
-  assert.deepEqual(activities.question, asked);
-  await activities.advancePoll(9); // the class has moved to another lesson, but the poll still belongs to lesson 3
-  assert.deepEqual(activities.question, { ...asked, about: "", right: 0, why: "It has the votes." });
-  await activities.advancePoll(3);
-  assert.equal(activities.question, undefined);
 });
 
 test("a class file round-trips, and other files are rejected", () => {

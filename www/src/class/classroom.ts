@@ -31,8 +31,8 @@ export class Classroom {
   readonly publicKey: Uint8Array;
   /** Fires when the page needs a redraw. */
   readonly changed = new Emitter();
-  /** False while there is no connection to the signaling server. */
-  connected = false;
+  /** True from a failed or lost connection to the signaling server until the next one succeeds. */
+  unreachable = false;
   /** False if the browser refused to store the class. */
   isStored = true;
   #roster: Roster;
@@ -57,7 +57,7 @@ export class Classroom {
       { id: teacher, incarnation: newIncarnation(), kind: "teacher" },
       {
         welcome: () => {
-          this.connected = true;
+          this.unreachable = false;
           this.#connectedAt = Date.now();
           this.changed.emit();
         },
@@ -69,7 +69,7 @@ export class Classroom {
         },
         signal: ({ id, incarnation }, payload) => this.#receive(id, incarnation, payload),
         lost: () => {
-          this.connected = false;
+          this.unreachable = true;
           this.#roster.lost(Date.now());
           this.changed.emit();
         },

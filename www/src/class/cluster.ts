@@ -3,7 +3,7 @@
 import { noteClassRoom } from "../room/left-room";
 import { at } from "../ui/site";
 import { sleep } from "../client/store";
-import type { Classroom } from "./classroom";
+import type { Activities } from "./activities";
 
 /** The timeout for the new room to open, in milliseconds. */
 const roomTimeout = 60_000;
@@ -11,7 +11,7 @@ const roomTimeout = 60_000;
 const joinTimeout = 5 * 60_000;
 
 /** Opens a new room, and sends the class there. */
-export async function formCluster(room: Classroom, report: (text: string) => void): Promise<void> {
+export async function formCluster(activities: Activities, report: (text: string) => void): Promise<void> {
   const tab = window.open(at("#new=class"), "_blank"),
     until = Date.now() + roomTimeout;
   report(
@@ -23,15 +23,12 @@ export async function formCluster(room: Classroom, report: (text: string) => voi
     const invitation = tab.tabraft?.state().room.link;
     if (invitation) {
       noteClassRoom(tab.tabraft!.state().room);
-      room.broadcast("go", `room ${new URL(invitation).hash.slice(1)}`);
-      report(
-        "Students are joining. Five servers are voters, including your new tab, and the others are learners. " +
-          "“Send everyone here” brings the class back to a lesson.",
-      );
+      activities.sendTo(`room ${new URL(invitation).hash.slice(1)}`);
       return transferToStudent(tab);
     }
     await sleep(200);
   }
+  if (tab) report("The room did not open, so the class stays where it is.");
 }
 
 /**

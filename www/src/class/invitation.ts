@@ -2,15 +2,18 @@
 
 import { toLink } from "../ui/bytes";
 import { copy } from "../ui/clipboard";
-import { addressParts, button, drawOnce, h } from "../ui/dom";
+import { button, h, say, set } from "../ui/dom";
 import { qrCode } from "../ui/qr";
 import { at, shareableLinks } from "../ui/site";
+import { showAddress } from "./address";
 import type { Classroom } from "./classroom";
 import { formatCode } from "./crypto";
 
 export class Invitation {
   #code = h("div", { class: "code" });
-  #instructions = h("p", { class: "typed" });
+  #lead = h("span", { class: "lead" });
+  #address = h("a", { class: "address", target: "_blank", translate: "no" });
+  #letters = h("strong", { class: "letters", translate: "no" });
   #unreachable = h(
     "p",
     { class: "unreachable", role: "status", hidden: true },
@@ -28,9 +31,14 @@ export class Invitation {
     h("h2", {}, "Invite your students"),
     this.#unreachable,
     this.#code,
-    this.#instructions,
-    this.#addresses,
-    button("Copy link", () => void this.#copy()),
+    h("p", { class: "typed" }, this.#lead, this.#address),
+    h("p", { class: "class-code" }, h("span", { class: "lead" }, "and type the code"), this.#letters),
+    h(
+      "div",
+      { class: "actions" },
+      button("Copy link", () => void this.#copy()),
+      this.#addresses,
+    ),
     h("p", { class: "summary" }, "The board and the activities appear when the first student joins."),
   );
 
@@ -65,14 +73,10 @@ export class Invitation {
   #show(link: string): void {
     this.link = link;
     this.#code.replaceChildren(qrCode(link, "QR code to join the class"));
-    const { address } = this,
-      href = `${new URL(link).protocol}//${address}`;
-    drawOnce(this.#instructions, [link, this.#code.hidden], () => [
-      this.#code.hidden ? "On this computer, open " : "Scan, or open ",
-      h("a", { href, target: "_blank", translate: "no" }, ...addressParts(address)),
-      " and type ",
-      h("strong", { class: "letters", translate: "no" }, formatCode(this.room.code)),
-    ]);
+    say(this.#lead, this.#code.hidden ? "On this computer, open" : "Scan, or open");
+    showAddress(this.#address, this.address);
+    set(this.#address, "href", `${new URL(link).protocol}//${this.address}`);
+    say(this.#letters, formatCode(this.room.code));
     this.changed();
   }
 

@@ -33,6 +33,8 @@ export interface Membership {
   seat?: number;
   /** The room of the class's cluster, if the teacher's last navigation command sent the student to that room. */
   room?: string;
+  /** True from joining until the student has entered a name, or has chosen to keep the generated one. */
+  unnamed?: boolean;
 }
 
 /** A message from a student to the teacher. It always contains the student's whole state. */
@@ -60,12 +62,15 @@ export interface TeacherMessage {
   want?: string;
 }
 
-/** The keys of a student's facts. */
+/**
+ * The keys of a student's facts. "failure" is a Failure as JSON (ui/progress.ts), and "part E" is the number of passed
+ * tests of a service. Earlier versions ignore keys and commands that they do not know.
+ */
 export const studentKeys =
-  /^(?:name|number|place|laptop|lab|exam|lesson \d{1,3}|guess \d{1,3}|gap \d{1,2}|test \w{1,40}|broken [\w-]{1,60})$/;
+  /^(?:name|number|place|laptop|lab|exam|failure|part [A-Z]|lesson \d{1,3}|guess \d{1,3}|gap \d{1,2}|test \w{1,40}|broken [\w-]{1,60})$/;
 /** The keys that the teacher broadcasts:
  *
- *   go      a navigation command: "lesson 3", "exam", or "room " and the fragment of an invitation link
+ *   go      a navigation command: an Activity's id (course.ts), "exam", or "room " and the fragment of an invitation
  *   pause   "on" while the class is paused
  *   tells   the disclosure Plan as JSON (ui/disclosure.ts), or "" to show everything
  *   exam    the current quiz, a ClassTest as JSON (lab/exam/paper.ts)
@@ -80,7 +85,7 @@ export const teacherKeys = /^(?:go|pause|tells|exams?|ask|answer)$/;
 export const inClassCluster = "one Raft";
 
 /** Students who connect up to this many milliseconds after a navigation command still follow the command. */
-const commandLifetime = 60 * 60_000;
+export const commandLifetime = 60 * 60_000;
 /** The largest tolerated clock skew between pages. */
 const maxClockSkew = 24 * 60 * 60_000;
 
@@ -91,7 +96,7 @@ export interface MembershipStorage {
 }
 
 export function newMembership(key: string, secret: string, id: string): Membership {
-  return { key, secret, facts: put({}, "name", generatedName(id), 0), noted: {}, followed: 0 };
+  return { key, secret, facts: put({}, "name", generatedName(id), 0), noted: {}, followed: 0, unnamed: true };
 }
 
 /** Converts this browser's progress to the keys and values of facts. */
@@ -99,18 +104,25 @@ export function progressValues({
   lessons,
   guesses,
   gaps,
+  laterGaps,
   passed,
+  service,
+  shards,
   broken,
+  failure,
   work,
   exam,
 }: Progress): Record<string, string> {
   const all = (kind: string, which: readonly (number | string)[]) => which.map((one) => [`${kind} ${one}`, "done"]);
   return Object.fromEntries([
     ...all("lesson", lessons),
-    ...all("gap", gaps),
+    ...all("gap", [...gaps, ...laterGaps]),
     ...all("test", passed),
     ...all("broken", broken),
     ...Object.entries(guesses).map(([lesson, guess]) => [`guess ${lesson}`, String(guess)]),
+    ["part E", service > 0 ? String(service) : ""],
+    ["part F", shards > 0 ? String(shards) : ""],
+    ["failure", failure],
     ["place", work],
     ...(exam ? [["exam", exam]] : []),
   ]) as Record<string, string>;
@@ -186,6 +198,7 @@ export class Member {
     if (name === "") return "Type a name first.";
     if (isRude(name)) return "Please choose another name.";
     this.setFact("name", name);
+    this.#change((kept) => (kept.unnamed ? { ...kept, unnamed: false } : kept));
     return "";
   }
 

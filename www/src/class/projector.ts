@@ -1,14 +1,16 @@
 // The projector window: the join code, and the progress of the class. It receives only totals from the teacher's page,
 // never names.
 
-import { addressParts, button, h, say, set } from "../ui/dom";
+import { button, h, say, set } from "../ui/dom";
 import { analyze } from "../lab/results/evidence";
 import { Trace } from "../pictures/trace";
 import type { Timeline } from "../pictures/timeline";
 import { qrCode } from "../ui/qr";
 import { applyTheme } from "../ui/theme";
-import { mistakeText, type Poll, type ProjectorState, type StepTotal } from "./board";
+import { showAddress } from "./address";
+import { mistakeText, type Poll, type ProjectorState } from "./board";
 import { projectorChannel, type ToProjector, type ToTeacher } from "./projector-channel";
+import type { StepTotal } from "./standing";
 
 applyTheme();
 
@@ -44,7 +46,10 @@ document.addEventListener("keydown", ({ key }) => {
 
 channel.onmessage = ({ data }: MessageEvent<ToProjector>) => {
   if ("picture" in data) draw(data.picture);
-  else openRun(data.run.title, data.run.story);
+  else {
+    ask({ received: true });
+    openRun(data.run.title, data.run.story);
+  }
 };
 ask({ opened: true });
 setInterval(drawClock, 250);
@@ -62,14 +67,14 @@ function draw(picture: ProjectorState): void {
     code.replaceChildren(
       shownLink ? qrCode(shownLink, "QR code to join the class") : "Phones cannot reach this address.",
     );
-    address.replaceChildren(...addressParts(picture.address));
   }
+  showAddress(address, picture.address);
   say(letters, picture.code);
   const prompt = picture.link && "Scan the code to join";
   say(here, picture.here === 0 ? prompt : picture.here === 1 ? "1 student" : `${picture.here} students`);
   set(document.body, "data-paused", picture.paused);
-  const { totals: sums, mistakes, question, paused, test } = picture;
-  const now = JSON.stringify([sums, mistakes, question, paused, test]);
+  const { title, totals: sums, mistakes, question, paused, test } = picture;
+  const now = JSON.stringify([title, sums, mistakes, question, paused, test]);
   if (now === drawn) return;
   drawn = now;
   testEnds = test?.ends ?? 0;
@@ -78,9 +83,10 @@ function draw(picture: ProjectorState): void {
   else if (test) content.replaceChildren(h("h1", {}, "Quiz: time left"), clock, sum({ ...test, text: "submitted" }));
   else if (question) content.replaceChildren(...bars(question));
   else {
-    // Space is limited, so each listed mistake after the first takes the place of two totals.
+    // Space is limited, so each listed mistake takes the place of a total.
     content.replaceChildren(
-      ...sums.slice(0, 4 - 2 * Math.max(0, mistakes.length - 1)).map(sum),
+      h("h1", {}, title || "Join the class"),
+      ...sums.slice(0, Math.max(0, 3 - mistakes.length)).map(sum),
       ...mistakes.map((one) =>
         button(mistakeText(one), () => ask({ show: one.rule }), {
           class: "mistake",
@@ -101,7 +107,7 @@ function sum({ text, done, of }: StepTotal): HTMLElement {
   );
 }
 
-function bars({ about, text, choices, right, why }: Poll): HTMLElement[] {
+function bars({ about, text, choices, right, why, answered, of }: Poll): HTMLElement[] {
   const most = Math.max(1, ...choices.map(({ people }) => people));
   // The explanation replaces the question's introduction.
   return [
@@ -116,7 +122,7 @@ function bars({ about, text, choices, right, why }: Poll): HTMLElement[] {
         h("strong", {}, String(choice.people)),
       ),
     ),
-    ...(why ? [h("p", { class: "why" }, why)] : []),
+    why ? h("p", { class: "why" }, why) : h("p", { class: "about" }, `${answered} of ${of} answered`),
   ];
 }
 

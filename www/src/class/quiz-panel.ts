@@ -9,13 +9,13 @@ import type { Activities } from "./activities";
 import { quizTime } from "./results";
 
 export class QuizPanel {
-  #title = h("h2", { role: "status" });
+  #title = h("h2");
   #quizMenu = h("select", { "aria-label": "Quiz" });
   #table = h("table");
   readonly element = h(
     "section",
     { class: "results", "aria-label": "Quiz results", hidden: true },
-    this.#title,
+    h("div", { role: "status" }, this.#title),
     this.#quizMenu,
     this.#table,
   );

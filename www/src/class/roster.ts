@@ -18,7 +18,7 @@ export interface StoredClass {
 
 // The teacher's facts about a student have these keys in addition to studentKeys:
 //
-//   .came   when the first message arrived
+//   .came   when the first message arrived, or the first one after a long absence
 //   .seen   when the student's last page disconnected
 //   .same   the id of the row into which this one was merged
 //   .exam N the result of the quiz that started at N: see results.ts
@@ -33,6 +33,9 @@ const maxPreloaders = 2;
 const preloadTimeout = 90_000;
 /** Students start to preload only this many milliseconds after joining, because they first load the lessons. */
 const preloadDelay = 30_000;
+
+/** A student who reconnects after this many milliseconds without any change begins a new session. */
+const sessionGap = 60 * 60_000;
 
 const maxClockSkew = 24 * 60 * 60_000;
 
@@ -70,10 +73,10 @@ export class Roster {
       before = this.people[id];
     if (!before && !this.#makeRoom()) return undefined;
     const tests = quizzesOf(this);
-    const facts = merge(
-      withResultArchived(before ?? put({}, ".came", "", now), tests),
-      withResultArchived(told, tests),
-    );
+    // Time without progress counts from the arrival, so that nobody is "stuck" since last week's class.
+    const arrives = !this.#pages.has(id) && Object.values(before ?? {}).every(([at]) => now - at > sessionGap);
+    const known: Facts = arrives ? { ...before, ".came": [now, ""] } : (before ?? {});
+    const facts = merge(withResultArchived(known, tests), withResultArchived(told, tests));
     if (Object.keys(facts).filter((key) => !isResult(key)).length <= maxFacts) this.#setFacts(id, facts);
     this.#pages.set(id, (this.#pages.get(id) ?? new Set()).add(incarnation));
     return this.messageFor(id, now, told);

@@ -10,17 +10,24 @@ import { remember, remembered } from "../client/web-storage";
 import { noted, noteLesson, noteWork, progress } from "../ui/progress";
 import { at, signalAddress } from "../ui/site";
 import { ClassStatus, type Connection } from "./class-status";
+import { isInLab, pathOf } from "./course";
 import { getValue } from "./facts";
 import { loadLab } from "./load-lab";
 import { inClassCluster, Member, newMembership, progressValues } from "./member";
 import { unknownGuess } from "./question";
+import { NameDialog } from "./name-dialog";
 import { normalizeName } from "./names";
 import { newIncarnation, type Peer } from "./peer";
-import { codeOf, idOf, keysOf, Cipher, roomOf, readKey, withSender } from "./crypto";
+import { codeOf, formatCode, idOf, keysOf, Cipher, roomOf, readKey, withSender } from "./crypto";
 import { Signaling } from "./signaling";
 
 /** The maximum length of a compressed run that fits into one message. */
 const maxRunLength = 32_000;
+/**
+ * In the lab, a navigation command waits until no key has been pressed for this many milliseconds. It moves the cursor,
+ * so the rest of a word would land in other code.
+ */
+const typingPause = 2000;
 
 /** The result of classroom.me(), for scripts. */
 export interface Me {
@@ -58,7 +65,9 @@ function joinFromLink(): string | undefined {
       storageKey = `${classKey}.${code}`;
     if (mine || !remembered(storageKey)) {
       const { publicKey, secretKey } = keysOf(mine);
-      remember(storageKey, JSON.stringify(newMembership(toLink(teacher), toLink(secretKey), idOf(publicKey))));
+      const membership = newMembership(toLink(teacher), toLink(secretKey), idOf(publicKey));
+      // A student's second device gets the name from the teacher.
+      remember(storageKey, JSON.stringify({ ...membership, unnamed: !mine }));
     }
     remember(classKey, code);
   }
@@ -87,14 +96,27 @@ function start(): void {
   /** The incarnations of the teacher's page from which an authentic message has arrived. */
   const teachers = new Set<string>();
   let connected = false,
-    loading = false;
+    loading = false,
+    typingTimer = 0;
 
   const contact = (): Connection =>
     member.removed ? "out" : !connected ? "offline" : teachers.size > 0 ? "here" : "away";
   const send = (message: object, about = "") =>
     signaling.send(teacher, () => withSender(publicKey, cipher.encrypt(message)), about);
   const sendState = () => send(member.message());
-  const draw = () => status.draw(member, contact());
+  const draw = () => {
+    status.draw(member, contact());
+    nameDialog.draw(member.name, member.membership?.unnamed === true);
+  };
+  /** Returns why the name was refused, or "". */
+  const rename = (name: string) => {
+    const refused = member.rename(name);
+    if (!refused) sendState();
+    draw();
+    applyCommands(); // one may have waited for the name
+    return refused;
+  };
+  const nameDialog = new NameDialog(rename);
   const isTeacher = (peer: Peer) => peer.kind === "teacher" && peer.id === teacher;
   const reportProgress = () => {
     const told = {
@@ -115,10 +137,17 @@ function start(): void {
       if (guess !== unknownGuess) noteLesson(lesson, { guess });
       else if (member.setFact(`guess ${lesson}`, String(guess))) sendState();
     });
-    const where = member.removed ? undefined : member.takeCommand();
-    if (where?.startsWith("lesson ")) location.assign(at(`learn/#lesson=${Number(where.slice(7))}`));
-    else if (where === "exam") location.assign(at(progress().tests > 0 && isLaptop() ? "lab/#exam" : "lab/exam/"));
-    else if (where?.startsWith("room ")) location.assign(at(`#${where.slice(5)}`));
+    const isTyping = nameDialog.isEdited || typingTimer !== 0;
+    const where = member.removed || isTyping ? undefined : member.takeCommand();
+    if (where) follow(where);
+  };
+  const follow = (where: string) => {
+    const path = pathOf(where);
+    status.closeLabNote();
+    if (where === "exam") location.assign(at(progress().tests > 0 && isLaptop() ? "lab/#exam" : "lab/exam/"));
+    else if (where.startsWith("room ")) location.assign(at(`#${where.slice(5)}`));
+    else if (isInLab(where) && !isLaptop() && !("lab" in window)) status.showLabNote(where, formatCode(code));
+    else if (path) location.assign(at(path));
   };
 
   /**
@@ -189,12 +218,7 @@ function start(): void {
   }
 
   status.begin({
-    rename: (name) => {
-      const refused = member.rename(name);
-      if (!refused) sendState();
-      draw();
-      return refused;
-    },
+    rename,
     setNumber: (number) => {
       if (member.setFact("number", normalizeName(number))) sendState();
     },
@@ -207,6 +231,15 @@ function start(): void {
   });
   for (const event of [noted, "storage"]) addEventListener(event, reportProgress);
   document.addEventListener("visibilitychange", applyCommands);
+  const noteTyping = () => {
+    if (!("lab" in window)) return;
+    clearTimeout(typingTimer);
+    typingTimer = window.setTimeout(() => {
+      typingTimer = 0;
+      applyCommands();
+    }, typingPause);
+  };
+  addEventListener("keydown", noteTyping, { capture: true });
   const serve = () => {
     nameServer();
     window.tabraft!.on("role", nameServer); // the page may replace its server
@@ -217,10 +250,8 @@ function start(): void {
   window.classroom = {
     me: (): Me => ({ id, name: member.name, teacher: contact() === "here" }),
     rename: (name: string) => {
-      const refused = member.rename(String(name));
+      const refused = rename(String(name));
       if (refused) throw new Error(refused);
-      sendState();
-      draw();
     },
   };
 }

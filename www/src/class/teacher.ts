@@ -6,12 +6,14 @@
 //   member.ts       a student's state, and the messages; student.ts and class-status.ts connect it to a page
 //   roster.ts       the teacher's state; storage.ts saves it, and results.ts keeps quiz results
 //   classroom.ts    the teacher's connection; signaling.ts and broker.ts are transports, and crypto.ts encrypts
-//   board.ts        derives what the teacher's page and the projector show
-//   activities.ts   lessons, polls and quizzes for the whole class; cluster.ts forms a cluster of all phones
+//   course.ts       the lessons, gaps and parts to which a class can be sent
+//   board.ts        derives the students' rows; standing.ts how far they have come, and help.ts who needs help
+//   activities.ts   what the whole class does, including polls and quizzes; cluster.ts forms a cluster of all phones
 //   teacher.ts, projector.ts, join.ts   the pages
 
 import { button, h, say, set } from "../ui/dom";
 import { PageHeader } from "../room/elements/page-header";
+import type { Lab } from "../lab/protocol";
 import { openStage } from "../learn/stage";
 import { classPage } from "../room/left-room";
 import { at, signalAddress, leaveFrames } from "../ui/site";
@@ -21,16 +23,21 @@ import { classMenu } from "./class-menu";
 import { Classroom } from "./classroom";
 import { storedClass, newClass, writeClass } from "./storage";
 import { Invitation } from "./invitation";
-import { Activities, type Lab } from "./activities";
+import { Activities } from "./activities";
 import { ActivitiesPanel } from "./activities-panel";
 import { QuizPanel } from "./quiz-panel";
 import { formCluster } from "./cluster";
+import { courseOf } from "./course";
 import { projectorChannel, type ToProjector, type ToTeacher } from "./projector-channel";
 
 /** The redraw interval that keeps relative times ("3 min") current, in milliseconds. */
 const redrawInterval = 5000;
 /** How long changes are batched before a redraw, in milliseconds. */
 const redrawDelay = 250;
+/** How long the outcome of an action is shown, in milliseconds. */
+const noticeDuration = 15_000;
+/** How long the projector has to confirm a run, in milliseconds. */
+const projectorTimeout = 2000;
 
 leaveFrames();
 window.name = classPage;
@@ -45,12 +52,19 @@ const room = new Classroom(storedClass() ?? newClass()),
 const stage = openStage({ worker: meta("stage-worker"), exec: meta("stage-exec"), program: meta("stage-program") });
 const activities = new Activities(room, stage);
 const board = document.createElement("class-board") as ClassBoard;
-const notice = h("p", { class: "notice-line", role: "status", hidden: true });
+const notice = h("p", { class: "outcome", role: "status" });
 const warning = h("p", { class: "notice-line", role: "alert", hidden: true });
+const projectorButton = button("Open the projector", openProjector, {
+  title: "Opens a window for the big screen, without names",
+});
 let drawTimer = 0,
-  sent = "";
+  noticeTimer = 0,
+  sent = "",
+  loadError = "";
+/** A run that no projector has received yet. */
+let pendingRun: ToProjector | undefined;
 const invitation = new Invitation(room, drawSoon, showNotice);
-const panel = new ActivitiesPanel(activities, () => void formCluster(room, showNotice), showRun);
+const panel = new ActivitiesPanel(activities, () => void formCluster(activities, showNotice));
 const results = new QuizPanel(activities);
 const { menu, pick } = classMenu(activities, showNotice);
 
@@ -58,23 +72,16 @@ document.body.append(
   h(
     "tabraft-header" as "div",
     { here: "class", guide: "docs/teach/class/" },
-    h(
-      "div",
-      { class: "actions" },
-      menu,
-      button("Open the projector", openProjector, {
-        class: "primary",
-        title: "Opens a window for the big screen, without names",
-      }),
-    ),
+    h("div", { class: "actions" }, menu, projectorButton),
   ),
   warning,
-  notice,
   h(
     "main",
     { "data-empty": isEmpty() },
+    h("h1", { class: "offscreen" }, "Your class"),
     h("div", { class: "side" }, invitation.element, panel.element),
     h("div", { class: "people" }, panel.answers, results.element, board),
+    notice,
   ),
   pick,
 );
@@ -92,14 +99,25 @@ window.classroom = {
       gaps,
       tests,
     })),
-  to: (number: number) => activities.sendToLesson(Math.floor(Number(number)) || 1),
+  to: (number: number) => activities.sendTo(`lesson ${Math.floor(Number(number)) || 1}`),
   save: () => writeClass(room.stored),
 };
 
-/** Shows the outcome of the teacher's last action, or hides the line if the text is empty. */
-function showNotice(words: string, line = notice): void {
-  say(line, words);
-  line.hidden = words === "";
+/** Shows the outcome of the teacher's last action for a while, or hides it if the text is empty. */
+function showNotice(words: string): void {
+  say(notice, words);
+  clearTimeout(noticeTimer);
+  noticeTimer = window.setTimeout(() => say(notice, ""), noticeDuration);
+}
+
+/** Returns what keeps the class from working at present, or "". */
+function warningText(): string {
+  if (signalAddress() === "")
+    return "Classes need a signaling server, and this site has none. Run tabraft serve, and open /class/ there.";
+  if (room.unreachable)
+    return "The signaling server is unreachable. Students can keep working while this page reconnects.";
+  if (!room.isStored) return "This browser cannot store the class. Save it as a file before you leave.";
+  return loadError;
 }
 
 /** Schedules one redraw for a batch of changes. */
@@ -115,23 +133,13 @@ function isEmpty(): boolean {
 }
 
 function draw(): void {
-  const { lessons, lab } = activities;
-  const numbers = lessons.map(({ number }) => number),
-    tests = lab.tests.map(({ id }) => id);
-  board.draw(room.people, { lessons: numbers, gaps: lab.gaps.length, tests });
+  board.draw();
   set(document.querySelector("main")!, "data-empty", isEmpty());
+  projectorButton.classList.toggle("primary", isEmpty()); // later, the next activity is the primary button
   panel.draw();
   results.draw();
-  showNotice(
-    signalAddress() === ""
-      ? "Classes need a signaling server, and this site has none. Run tabraft serve, and open /class/ there."
-      : !room.connected
-        ? "The signaling server is unreachable. Students can keep working while this page reconnects."
-        : !room.isStored
-          ? "This browser cannot store the class. Save it as a file before you leave."
-          : "",
-    warning,
-  );
+  say(warning, warningText());
+  warning.hidden = warningText() === "";
   const picture = activities.projectorState(invitation.scannable, invitation.address),
     text = JSON.stringify(picture);
   if (text !== sent) post({ picture });
@@ -143,7 +151,11 @@ function post(message: ToProjector): void {
 }
 
 function showRun(rule: string): void {
-  activities.findRun(rule, (run) => post({ run }));
+  activities.findRun(rule, (run) => {
+    pendingRun = { run };
+    post(pendingRun);
+    setTimeout(() => pendingRun && showNotice("Press “Open the projector” to see the run."), projectorTimeout);
+  });
 }
 
 function openProjector(): void {
@@ -153,22 +165,28 @@ function openProjector(): void {
 
 channel.onmessage = ({ data }: MessageEvent<ToTeacher>) => {
   if ("show" in data) showRun(data.show);
-  else {
+  else if ("received" in data) {
+    pendingRun = undefined;
+    showNotice("The projector shows the run.");
+  } else {
     sent = "";
     draw();
+    if (pendingRun) post(pendingRun);
   }
 };
-board.begin(room);
+board.begin(activities, showRun);
 room.changed.on(drawSoon);
 activities.outcome.on(showNotice);
 setInterval(draw, redrawInterval);
 
 async function begin(): Promise<void> {
   const isLabBuilt = document.querySelector("meta[name=lab-about]");
-  if (isLabBuilt) activities.lab = (await (await fetch(meta("lab-about"))).json()) as Lab;
+  const lab = isLabBuilt ? ((await (await fetch(meta("lab-about"))).json()) as Lab) : undefined;
   const { lessons, numbers } = await stage;
-  activities.lessons = lessons.map((title, i) => ({ number: numbers[i]!, title }));
-  panel.listLessons();
-  draw();
+  const titles = lessons.map((title, i) => ({ number: numbers[i]!, title }));
+  activities.course = courseOf(titles, lab);
+  activities.rules = lab?.rules ?? {};
 }
-void begin().catch((error: unknown) => showNotice(`The lessons cannot be loaded: ${String(error)}. Reload the page.`));
+void begin()
+  .catch((error: unknown) => (loadError = `The activities cannot be loaded: ${String(error)}. Reload the page.`))
+  .then(draw);

@@ -54,11 +54,6 @@ export function h<K extends keyof HTMLElementTagNameMap>(
   return fill(document.createElement(tag), attributes, children);
 }
 
-/** Splits a URL so that lines can break at its punctuation but not inside a word. */
-export function addressParts(address: string): Child[] {
-  return address.split(/(?=[/:.])/).flatMap((part) => [h("wbr"), part]);
-}
-
 /** An SVG element with attributes and children. */
 export function svg<K extends keyof SVGElementTagNameMap>(
   tag: K,
