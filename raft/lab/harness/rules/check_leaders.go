@@ -98,7 +98,8 @@ func (k *leaderChecker) checkRepeatedRequest(c *call, s *server) {
 		*first = termAt{c.term, k.now}
 	}
 	isRepeat := c.term == first.term && c.term == s.campaignTerm
-	if age := k.now - first.at; isRepeat && age > maxRetryTime {
+	isLeftOver := s.heard.term > c.term // some Rafts resend a request until it is answered, even after its term
+	if age := k.now - first.at; isRepeat && !isLeftOver && age > maxRetryTime {
 		k.suspect(ElectionInOldTerm, assumeNothing, s.id,
 			"asked for votes in term %d again; it had first done so %.1f s earlier", c.term, age.Seconds())
 	}

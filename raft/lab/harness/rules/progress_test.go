@@ -206,6 +206,18 @@ func TestAgainIsSaidOnlyOfARepeatedRequest(t *testing.T) {
 	}
 }
 
+func TestRequestThatOutlivesItsTermIsNoElection(t *testing.T) {
+	inScenario(t, func(t *testing.T, p *scenario) {
+		p.rpc(0, 1, "RequestVote", voteArgs{Term: 1}, &voteReply{1, false})
+		p.elect(2, 2)
+		time.Sleep(2 * maxRetryTime)
+		p.rpc(0, 1, "RequestVote", voteArgs{Term: 1}, &voteReply{1, false})
+		if text := fmt.Sprint(p.findings); strings.Contains(text, "in term 1 again") {
+			t.Error(text)
+		}
+	})
+}
+
 func TestAgainIsSaidOnlyOfARepeatedApply(t *testing.T) {
 	for _, isRepeat := range []bool{true, false} {
 		inScenario(t, func(t *testing.T, p *scenario) {
