@@ -137,7 +137,9 @@ func (t *table) doubtfulTitle() string {
 	for i, row := range t.rows[:t.header] {
 		for _, cell := range row {
 			label, _, _ := strings.Cut(normalize(cell), ":")
-			if isMax(label) || maxRowLabel.MatchString(label) || ownListMax.MatchString(cell) {
+			stated := ownListMax.FindString(cell)
+			hasNumber := stated != "" && !strings.Contains(stated, "/") // not the years in 2025 / 2026
+			if hasNumber || isMax(label) || maxRowLabel.MatchString(label) {
 				return fmt.Sprintf("row %d", i+1)
 			}
 		}
@@ -280,7 +282,8 @@ func (t *table) maxInTitle() (float64, error) {
 	if m := ownListMax.FindStringSubmatch(title); m != nil {
 		_, rest, _ := strings.Cut(title, m[0])
 		next := leadingWord.FindStringSubmatch(rest)
-		if m[1] != "" && next != nil && !isAboutPoints(strings.ToLower(next[1])) { // max 2 late days
+		followsMax := strings.HasPrefix(strings.ToLower(m[0]), "max")
+		if followsMax && next != nil && !isAboutPoints(strings.ToLower(next[1])) { // max 2 late days
 			return 0, t.errNoMaximum()
 		}
 		return parseMaximum(cmp.Or(m[1:]...))
