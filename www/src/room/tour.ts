@@ -106,7 +106,7 @@ function firstWrite(state: State): Step {
   return {
     number: 2,
     title: "Write something",
-    text: `${leaderName(state)} is the leader: it copies each write to the others. Watch yours appear beside them.`,
+    text: `${leaderName(state)} is the leader: it copies each write to the others. Yours will appear at each server.`,
     action: { kind: "enter", line: "put color green" },
   };
 }
@@ -132,7 +132,7 @@ function afterClosing({ state }: Scene, absent: Member): Step {
     title: "Write again",
     text:
       `Only a leader can commit writes, so the others elected ${leaderName(state)} in place of ${closed.name}. ` +
-      `Your write survived. Can they commit another one?`,
+      `Each election begins a new term. Your write survived. Can they commit another one?`,
     action: { kind: "enter", line: "put shape circle" },
   };
 }

@@ -36,7 +36,7 @@ test("a voter's replay has each step with its time", () => {
   assert.deepEqual(lines, [
     "0 As the leader of term 2, Bear sends a heartbeat to Fox.",
     "80 The connection to Bear closes, so Fox knows that its leader is gone.",
-    "91 Owl asks Fox whether it would vote for Owl in term 3.",
+    "91 Owl asks Fox whether it would vote for Owl in term 3. This only tests its chances, and binds nobody.",
     "92 Fox would vote for Owl.",
     "95 Owl asks Fox for its vote in term 3, and votes for itself.",
     "97 Fox grants its vote to Owl.",
@@ -56,10 +56,31 @@ test("a candidate's request to the closed leader is drawn as lost, and is not in
     "92 received Fox RequestPreVoteReply 2 no",
   ]);
   assert.deepEqual(lines.slice(2), [
-    "90 Owl asks Fox whether it would vote for Owl in term 3.",
+    "90 Owl asks Fox whether it would vote for Owl in term 3. This only tests its chances, and binds nobody.",
     "92 Fox would not vote for Owl.",
   ]);
   assert.equal(steps[2]!.lost.length, 1);
+});
+
+test("the replay says why a term had no winner", () => {
+  const { lines } = replay("Fox", [
+    "0 closed Bear",
+    "10 sent Owl RequestVote 1",
+    "11 received Owl RequestVote 1",
+    "12 sent Owl RequestVoteReply 1 no",
+    "200 sent Owl RequestVote 2",
+    "210 received Owl RequestVoteReply 2 no",
+    "400 received Owl RequestVote 3",
+  ]);
+  const next = "After a random timeout, a server tries again in a higher term.";
+  assert.deepEqual(lines.slice(3), [
+    "12 Fox refuses its vote to Owl, because it has voted for itself in this term.",
+    `200 Fox and Owl were rivals in term 1. ${next}`,
+    "200 Fox asks Owl for its vote in term 2, and votes for itself.",
+    "210 Owl refuses its vote to Fox.",
+    `400 Fox has not appeared as the leader of term 2. ${next}`,
+    "400 Owl asks Fox for its vote in term 3, and votes for itself.",
+  ]);
 });
 
 test("the replay names a timeout only if this server's own timeout began the election", () => {

@@ -74,7 +74,7 @@ function isReply({ type }: ElectionEvent): boolean {
 function sourceOf({ events, omitted }: ElectionRecord, { election }: ElectionSummary, name: string): string {
   const tookPart = events.some(({ type, term, lost }) => type === "RequestVote" && term === election.term && !lost);
   return [
-    `These are the real messages that this tab, ${name}, sent and received, at the times of its clock.`,
+    `These are the real messages that this tab, ${name}, sent and received, timed by its own clock.`,
     tookPart
       ? "Messages between other servers are missing."
       : "It took no part in the vote, so those messages are missing. The winner reports who voted.",
@@ -95,6 +95,8 @@ class ReplayBuilder {
   #gone = new Set<string>();
   /** The votes for this server in its latest campaign. */
   #votes: number[] = [];
+  /** The latest term with a vote, and the servers that are known to have been candidates in it. */
+  #campaign = { term: 0, candidates: new Set<string>(), isOver: true };
 
   constructor(
     record: ElectionRecord,
@@ -170,8 +172,11 @@ class ReplayBuilder {
       sender = kind === "sent" ? this.self : peer;
     if (type === "TimeoutNow")
       return this.#step("Handover", group, (sent) => `${sent}, which asks it to start an election at once.`);
+    if (!isReply(group[0]!) && term > this.#campaign.term) this.#endCampaign();
     if (type === "RequestPreVote") this.#change(sender, { role: "precandidate", leader: null });
     if (type === "RequestVote") {
+      if (term > this.#campaign.term) this.#campaign = { term, candidates: new Set(), isOver: false };
+      if (term === this.#campaign.term) this.#campaign.candidates.add(sender);
       this.#votes = [this.#index(sender)];
       this.#change(sender, { role: "candidate", term, leader: null, votedFor: this.#votes[0]!, votes: this.#votes });
     }
@@ -183,8 +188,29 @@ class ReplayBuilder {
       this.#votes = [...new Set([this.#index(candidate), ...this.#votes, ...voters.map((id) => this.#index(id))])];
       this.#change(candidate, { votes: this.#votes });
     }
-    const ownVote = type === "RequestVote" ? ", and votes for itself" : "";
-    this.#step(type.includes("PreVote") ? "Pre-vote" : "Vote", group, (sent) => `${sent}${ownVote}.`);
+    const remark = this.#remarkOn(group, sender);
+    this.#step(type.includes("PreVote") ? "Pre-vote" : "Vote", group, (sent) => `${sent}${remark}.`);
+  }
+
+  /** Returns what follows the sentence about a message of a campaign, without the final period. */
+  #remarkOn(group: readonly ElectionEvent[], sender: string): string {
+    const { type, term, rejected } = group[0]!;
+    if (type === "RequestVote") return ", and votes for itself";
+    if (type === "RequestPreVote" && !this.steps.some(({ phase }) => phase === "Pre-vote"))
+      return ". This only tests its chances, and binds nobody";
+    const isRival = term === this.#campaign.term && this.#campaign.candidates.has(sender) && group.length === 1;
+    return type === "RequestVoteReply" && rejected && isRival ? ", because it has voted for itself in this term" : "";
+  }
+
+  /** Adds the step that explains why another term begins, if a term has had candidates. */
+  #endCampaign(): void {
+    const { term, candidates, isOver } = this.#campaign;
+    if (isOver) return;
+    this.#campaign.isOver = true;
+    const names = formatList([...candidates].map((id) => this.name(id))),
+      next = "After a random timeout, a server tries again in a higher term.";
+    if (candidates.size > 1) this.#step("Split vote", [], () => `${names} were rivals in term ${term}. ${next}`);
+    else this.#step("No winner", [], () => `${names} has not appeared as the leader of term ${term}. ${next}`);
   }
 
   #addFirstEntry(group: readonly ElectionEvent[]): void {
