@@ -164,19 +164,35 @@ func panicking() (stack *Stack, line int) {
 		if frame.Function == "runtime.gopanic" {
 			sites = nil
 		}
-		found := Sites(func(s *Site) bool {
-			return s.Line <= frame.Line && frame.Line <= s.End && path.Base(s.File) == path.Base(frame.File) &&
-				strings.Contains(frame.Function, "."+s.Func)
-		})
 		if sites == nil {
 			line = frame.Line
 		}
-		sites = append(sites, found[max(0, len(found)-1):]...)
+		if site := siteOf(frame); site != nil {
+			sites = append(sites, site)
+		}
 	}
 	for _, site := range slices.Backward(sites) {
 		stack = stackOf(stack, site)
 	}
 	return stack, line
+}
+
+// siteOf returns the statement at which a frame is, or nil outside the student's code. While its deferred calls run, a
+// function may be at its closing brace, for which its last statement stands.
+func siteOf(frame runtime.Frame) *Site {
+	earlier := Sites(func(s *Site) bool {
+		isInFunction := path.Base(s.File) == path.Base(frame.File) && strings.Contains(frame.Function, "."+s.Func)
+		return isInFunction && s.Line <= frame.Line
+	})
+	if len(earlier) == 0 {
+		return nil
+	}
+	for _, s := range slices.Backward(earlier) {
+		if frame.Line <= s.End {
+			return s
+		}
+	}
+	return earlier[len(earlier)-1]
 }
 
 // stackOf returns the stack of a site in a function that was called from caller, which may be nil.

@@ -43,6 +43,10 @@ func (rf *Raft) misbehave() {
 		_ = rf.log[rf.first()-1]
 	}
 	assert(!in("Asserts"))
+	if in("Defers") {
+		defer new(sync.WaitGroup).Done()
+		rf.first()
+	}
 }
 
 func in(test string) bool { return strings.Contains(strings.Join(os.Args, ""), test) }
@@ -115,6 +119,7 @@ func buggyCourse(t *testing.T) sample.Files {
 	files["src/raft/habits.go"] = buggySource
 	files["src/raft/course_test.go"] += `func TestPanics(t *testing.T) { begin(t, "").agree(1) }
 func TestAsserts(t *testing.T) { begin(t, "").agree(1) }
+func TestDefers(t *testing.T) { begin(t, "").agree(1) }
 func TestCredits(t *testing.T) {
 	c := begin(t, "")
 	c.agree(1)
@@ -149,6 +154,7 @@ func TestRecordingNamesTheLinesAtFault(t *testing.T) {
 	run := recorded(t, buggyCourse(t), "raft")
 	want(t, run("Panics"), suite.Failed, "panicked\n  Code: habits.go:10, in (*Raft).misbehave")
 	want(t, run("Asserts"), suite.Failed, "Code: habits.go:12, in (*Raft).misbehave")
+	want(t, run("Defers"), suite.Failed, "panicked\n  Code: habits.go:17, in (*Raft).misbehave")
 	want(t, run("Assumes"), suite.Passed, "in (*Raft).matched")
 	want(t, run("Forgets"), suite.Passed, "in (*Raft).RequestVote", "(rf.votedFor = -1) on line ")
 	want(t, run("Credits"), suite.Passed, "in (*Raft).becomeLeaderWith", "changed matchIndex from ")
