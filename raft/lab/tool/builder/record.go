@@ -37,8 +37,8 @@ func (replay Replay) Record(ctx context.Context, r Result) Result {
 	if f == nil || f.Running { // an endless loop never reaches the end of a replay
 		return r
 	}
-	if f.Kind == rules.TooMuchWork && f.Finding == nil { // a replay would be slow, and have no event to explain
-		return r
+	if f.Kind == rules.TooMuchWork && f.Finding == nil && f.Diagnosis == nil {
+		return r // a replay would be slow, and have no event to explain
 	}
 	again, err := replay.untilAlike(ctx, r)
 	if err != nil {
