@@ -140,6 +140,8 @@ export interface Timeline {
   digest?: string;
   /** The time, in nanoseconds, at which a replay should stop recording. */
   until?: number;
+  /** Set in a replay whose recording a loop that polls has made useless. */
+  spins?: { file: string; line: number };
   /** The real values of the commands that the timeline calls a, b, c. */
   commands?: Record<string, string>;
   /** Set if the timeline is the replay of an instrumented program, which has events of kind "ran". */
