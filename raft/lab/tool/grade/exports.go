@@ -146,7 +146,7 @@ var exports = []*export{
 		recognize:    isMoodleWorksheet,
 		findStudents: findMoodleStudents,
 		maximum:      moodleWorksheetMaximum, maxSource: "the column of maximum grades",
-		unit:        alwaysPoints,
+		unit:        moodleWorksheetUnit,
 		upload:      &upload{keeps: moodleWorksheetKeeps},
 		submissions: moodleSubmissions,
 	},

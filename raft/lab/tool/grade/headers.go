@@ -214,7 +214,9 @@ func isClassroom(t *table, _ []*Scorecard) bool {
 
 func findClassroomStudents(t *table, _ []*Scorecard) {
 	headings := []int{t.classroomRow(classroomDate), t.classroomRow(classroomPoints)}
-	t.people = slices.DeleteFunc(t.people, func(row int) bool { return slices.Contains(headings, row) })
+	t.people = slices.DeleteFunc(t.people, func(row int) bool {
+		return slices.Contains(headings, row) || strings.EqualFold(t.values(row)[0], "Class average")
+	})
 }
 
 // classroomAssignment takes a column for an assignment if a heading has its date or its points.

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 )
 
 // headers_moodle.go: reads Moodle's two exports, whose headers are in the teacher's language.
@@ -142,6 +143,23 @@ func moodleWorksheetMaximum(t *table) (float64, error) {
 		return t.maximumInColumn(found[0])
 	}
 	return 0, t.errNoMaximum()
+}
+
+// moodleWorksheetUnit refuses an assignment that is graded on a scale of words, which the column after Grade lists on
+// one line each. The import ignores a grade that is not on the scale.
+func moodleWorksheetUnit(t *table) (Unit, error) {
+	next := t.target + 1
+	if next >= len(t.head) || len(t.people) == 0 || next >= len(t.rows[t.people[0]]) {
+		return inPoints, nil
+	}
+	scale := t.rows[t.people[0]][next]
+	isScale := strings.EqualFold(t.head[next], "Scale") ||
+		strings.Contains(scale, "\n") && !moodleComments.MatchString(t.head[next])
+	if isScale && strings.ContainsFunc(scale, unicode.IsLetter) {
+		return "", fmt.Errorf("the assignment is graded on the scale %q, so Moodle would ignore points: set its "+
+			"grade type to Point, and export the worksheet again", strings.Join(strings.Fields(scale), " "))
+	}
+	return inPoints, nil
 }
 
 // moodleWorksheetKeeps omits the comments, which the import would set back to those of the export.
