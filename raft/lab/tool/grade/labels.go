@@ -23,9 +23,10 @@ var (
 	// ownListMax captures the maximum in Lab 3 (out of 50), Lab 3 /50, Lab 3 (max. 50) and Lab 3 (50 points).
 	ownListMax = regexp.MustCompile(`(?i)(?:out of |[ (\[]/ ?|max\.?:? ?)` + numberPattern + `|` +
 		`[(\[]` + numberPattern + ` ?(?:points|pts|punkte|marks)`)
-	// leadingWord captures the word that follows such a number, and unitWord matches those that leave it a maximum.
+	// leadingWord captures the word that follows such a number. A unitWord or a linkingWord leaves it a maximum.
 	leadingWord = regexp.MustCompile(`^ ?(\pL+)`)
 	unitWord    = regexp.MustCompile(`^(p|pt|pkt|point|total|percent|prozent)$`)
+	linkingWord = regexp.MustCompile(`(?i)^(in[ck]l.*|ex[ck]l.*|with|without|plus|and|or|in|due|mit|ohne|und)$`)
 	// percentTitle matches "Lab 3 (%)" and "Lab 3 in percent". weightTitle matches "Lab 3 (20%)", which states a weight
 	// and not a unit.
 	percentTitle = regexp.MustCompile(`(?i)(%|\b(percent(age)?|prozent|pct\.?))[)\]]?$`)
@@ -283,7 +284,8 @@ func (t *table) maxInTitle() (float64, error) {
 		_, rest, _ := strings.Cut(title, m[0])
 		next := leadingWord.FindStringSubmatch(rest)
 		followsMax := strings.HasPrefix(strings.ToLower(m[0]), "max")
-		if followsMax && next != nil && !isAboutPoints(strings.ToLower(next[1])) { // max 2 late days
+		namesOtherUnit := next != nil && !isAboutPoints(strings.ToLower(next[1])) && !linkingWord.MatchString(next[1])
+		if followsMax && namesOtherUnit { // max 2 late days
 			return 0, t.errNoMaximum()
 		}
 		return parseMaximum(cmp.Or(m[1:]...))

@@ -198,6 +198,7 @@ func TestListInDoubtIsRefused(t *testing.T) {
 		"Name,Lab 3 (max 40 pts) final\nAnn,":                 "40",
 		"Name,Lab 3 (40 points total)\nAnn,":                  "40",
 		"Name,Lab 3 out of 40 due in March\nAnn,":             "40",
+		"Name,Lab 3 (max 40 incl. bonus)\nAnn,":               "40",
 		"Name,Lab 3 (max 2 late days)\nAnn,":                  refused,
 		"Name,Lab 3 (teams of max. 3 students)\nAnn,":         refused,
 		"Name,Assignment,Grade,Assignment max\nAnn,Raft,,40":  refused,
