@@ -296,6 +296,9 @@ test("a class learns of a failed test, a wrong case and a compile error, until t
   const ofTest = await failureWith("false");
   assert.deepEqual([ofTest?.title, ofTest?.rule], ["First fails", "vote-refused"]);
   assert.match(ofTest!.why, /^Gap 1 is not filled in yet/);
+  model.gaps.goToPart("B");
+  assert.deepEqual(failureOf(model), ofTest); // the class has moved on, but this student has not
+  model.gaps.goToPart("A");
   assert.equal((await failureWith("half"))?.why, "S1 asks. Expected: yes. The code gives: half.");
   assert.equal((await failureWith("wrong"))?.why, "election.go:5: wrong");
   assert.equal(await failureWith("yes"), undefined);

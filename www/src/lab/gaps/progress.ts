@@ -49,7 +49,10 @@ export function activityOf({ runs, gaps }: Model): string {
   return runs.part ? `part ${runs.part}` : "lab";
 }
 
-/** Returns the first thing that the student has to fix: a compile error, a gap's case, or a test of the chosen part. */
+/**
+ * Returns the first thing that the student has to fix: a compile error, a gap's case, or a test of the chosen part or
+ * an earlier one.
+ */
 export function failureOf({ runs, gaps, builds }: Model): Failure | undefined {
   if (builds.notRunReason) {
     const [problem] = builds.problems;
@@ -62,7 +65,8 @@ export function failureOf({ runs, gaps, builds }: Model): Failure | undefined {
     const why = `${row.case} Expected: ${row.paper}. The code gives: ${row.you}.`;
     return { title: `Gap ${wrong.number} gets a case wrong`, why, rule: "" };
   }
-  const failed = runs.chosen.filter((test) => test.failed);
+  const earlier = runs.all.filter(({ test }) => test.part < runs.part);
+  const failed = [...runs.chosen, ...earlier].filter((test) => test.failed);
   const test = failed.find((one) => !one.onlyFindings) ?? failed[0];
   if (!test?.shown) return undefined;
   const { diagnosis, finding, line } = test.shown;
