@@ -59,14 +59,15 @@ export function failureOf({ runs, gaps, builds }: Model): Failure | undefined {
     const why = problem ? `${problem.file}:${problem.line}: ${problem.message}` : sentences(builds.notRunReason);
     return { title: "The code does not compile", why, rule: "" };
   }
+  const earlier = runs.all.filter(({ test }) => test.part < runs.part);
+  const failed = [...runs.chosen, ...earlier].filter((test) => test.failed);
   const { wrong } = gaps;
   if (wrong) {
     const row = gaps.cases(wrong).find(({ right }) => right === false)!;
     const why = `${row.case} Expected: ${row.paper}. The code gives: ${row.you}.`;
-    return { title: `Gap ${wrong.number} gets a case wrong`, why, rule: "" };
+    const finding = failed.map(({ shown }) => shown?.finding).find((found) => found?.certain);
+    return { title: `Gap ${wrong.number} gets a case wrong`, why, rule: finding?.rule ?? "" };
   }
-  const earlier = runs.all.filter(({ test }) => test.part < runs.part);
-  const failed = [...runs.chosen, ...earlier].filter((test) => test.failed);
   const test = failed.find((one) => !one.onlyFindings) ?? failed[0];
   if (!test?.shown) return undefined;
   const { diagnosis, finding, line } = test.shown;
