@@ -5,7 +5,7 @@ import { count } from "../ui/labels";
 import type { Failure } from "../ui/progress";
 import { merge, getValue, type Facts } from "./facts";
 import { isRude, generatedName, normalizeName } from "./names";
-import { rowOf, type StoredClass } from "./roster";
+import { rowOf, sessionGap, type StoredClass } from "./roster";
 import { resultsOf, quizTime } from "./results";
 import type { StepTotal } from "./standing";
 
@@ -50,7 +50,7 @@ const maxTitleLength = 80;
 
 /**
  * Returns the board's rows, sorted by name. `present` holds the ids of the students who have a page open. `opened` is
- * when the teacher's page connected. Students get reloadGrace from then on to reconnect before they count as away.
+ * when the teacher's page connected. Students of the present session get reloadGrace from then on to reconnect.
  */
 export function studentsOf(
   { people, said }: Pick<StoredClass, "people" | "said">,
@@ -86,13 +86,15 @@ function studentRow(id: string, facts: Facts, present: boolean, now: number, ope
   const moves = Object.entries(facts)
     .filter(([key]) => /^(?:place|\.came|(?:lesson|gap|test|part) .*)$/.test(key))
     .map(([, [at]]) => at);
-  const seen = present ? now : (facts[".seen"]?.[0] ?? Math.max(...Object.values(facts).map(([at]) => at))),
-    name = normalizeName(getValue(facts, "name"));
+  const newest = Math.max(...Object.values(facts).map(([at]) => at));
+  const seen = present ? now : (facts[".seen"]?.[0] ?? newest);
+  const mayReconnect = now - newest <= sessionGap && now - Math.max(seen, opened) < reloadGrace;
+  const name = normalizeName(getValue(facts, "name"));
   return {
     id,
     name: name === "" || isRude(name) ? generatedName(id) : name,
     number: normalizeName(getValue(facts, "number")),
-    here: present || now - Math.max(seen, opened) < reloadGrace,
+    here: present || mayReconnect,
     lastSeen: seen,
     activity: getValue(facts, "place"),
     lastProgress: Math.max(0, ...moves),

@@ -261,11 +261,13 @@ test("at most two laptops preload the lab at a time", () => {
   assert.deepEqual(roster.nextToLoad(noon + minute), [cleo]);
 });
 
-test("students count as here while they reconnect to the teacher's page", () => {
+test("students count as here while they reconnect to the teacher's page, but not a week later", () => {
   const roster = classOf({ [ann]: factsAt({ name: [0, "Ann"] }) });
   roster.lost(noon);
   const isHere = (opened: number) => studentsOf(roster, roster.present, noon + 20 * minute, opened)[0]!.here;
   assert.deepEqual([isHere(noon), isHere(noon + 20 * minute)], [false, true]);
+  const nextWeek = noon + 7 * 24 * 60 * minute;
+  assert.equal(studentsOf(roster, roster.present, nextWeek, nextWeek)[0]!.here, false);
 });
 
 test("the projector shows votes and common mistakes, but no names", () => {

@@ -35,7 +35,7 @@ const preloadTimeout = 90_000;
 const preloadDelay = 30_000;
 
 /** A student who reconnects after this many milliseconds without any change begins a new session. */
-const sessionGap = 60 * 60_000;
+export const sessionGap = 60 * 60_000;
 
 const maxClockSkew = 24 * 60 * 60_000;
 
