@@ -322,7 +322,8 @@ func TestUndoneAdmissionIsNotARemoval(t *testing.T) {
 		c := newCore(t, testConfig(), Stored{})
 		step(t, c, Message{Type: AppendEntries, From: 3, Term: 2, Commit: 1, Entries: []Entry{configuration(1, 1, others),
 			configuration(2, 2, Configuration{Voters: []ID{2, 3}, Learners: []ID{1}})}})
-		if step(t, c, next); c.View().LeftOut || c.commitIndex < 2 {
+		step(t, c, next)
+		if c.View().LeftOut || c.commitIndex < 2 {
 			t.Errorf("%s: %+v", name, c.View())
 		}
 	}

@@ -329,7 +329,8 @@ func TestLogNotKeptForSilentFollower(t *testing.T) {
 		must.Succeed(t, c.Compact(c.lastApplied, make([]byte, 100)))
 		drain(t, c)
 	}
-	if compact(); c.log.base != sent {
+	compact()
+	if c.log.base != sent {
 		t.Fatalf("the log begins at %d", c.log.base+1)
 	}
 	for heard := c.now; c.now < heard+testTimeout; {
@@ -337,7 +338,8 @@ func TestLogNotKeptForSilentFollower(t *testing.T) {
 		step(t, c, Message{Type: AppendEntriesReply, From: 2, Term: 2, LogIndex: c.log.lastIndex()})
 	}
 	commitOne(t, c)
-	if compact(); c.log.base <= sent || c.role != Leader {
+	compact()
+	if c.log.base <= sent || c.role != Leader {
 		t.Fatalf("the log of a %s begins at %d", c.role, c.log.base+1)
 	}
 }

@@ -76,7 +76,8 @@ func TestBug20TransferCutShort(t *testing.T) {
 	}
 	// NextDeadline includes the end of the transfer, even between heartbeats.
 	c := transferring(t)
-	if c.heartbeatDeadline = c.transfer.deadline + 1; c.NextDeadline() != c.transfer.deadline {
+	c.heartbeatDeadline = c.transfer.deadline + 1
+	if c.NextDeadline() != c.transfer.deadline {
 		t.Errorf("next deadline %s, the transfer's is %s", c.NextDeadline(), c.transfer.deadline)
 	}
 }

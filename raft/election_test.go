@@ -32,7 +32,8 @@ func TestServerLeftOutStillCampaigns(t *testing.T) {
 		t.Fatalf("it is a %s that committed %d", c.role, c.commitIndex)
 	}
 	for range 5 {
-		if timeout(t, c); c.role != Follower {
+		timeout(t, c)
+		if c.role != Follower {
 			t.Fatalf("it is a %s after it was removed", c.role)
 		}
 	}

@@ -13,7 +13,8 @@ func TestFollowerThatNeedsEvictedEntriesWaitsForASnapshot(t *testing.T) {
 	}
 	evicted := c.lastApplied - 1
 	c.Evict(evicted)
-	if c.CheckInvariants(); c.FirstIndex() != evicted+1 || c.NeedsSnapshot() && c.peer(3).next > evicted {
+	c.CheckInvariants()
+	if c.FirstIndex() != evicted+1 || c.NeedsSnapshot() && c.peer(3).next > evicted {
 		t.Fatalf("the log begins at %d", c.FirstIndex())
 	}
 	refuse := Message{Type: AppendEntriesReply, From: 3, Term: 2, LogIndex: c.peer(3).next - 1, Reject: true}
@@ -45,7 +46,8 @@ func TestEvictKeepsWhatIsNotAppliedOrNotSaved(t *testing.T) {
 		t.Fatalf("the snapshot is saved with %v", rd.Save.Entries)
 	}
 	c.Evict(maxIndex)
-	if c.CheckInvariants(); c.FirstIndex() != c.log.lastIndex() {
+	c.CheckInvariants()
+	if c.FirstIndex() != c.log.lastIndex() {
 		t.Errorf("the log has the entries %d to %d", c.FirstIndex(), c.log.lastIndex())
 	}
 }
@@ -66,7 +68,8 @@ func TestRestartLeavesEvictedEntriesToTheDriver(t *testing.T) {
 	c, err := New(testConfig(), stored(func(*Snapshot) {}), 0)
 	must.Succeed(t, err)
 	rd, _ := c.Ready()
-	if c.CheckInvariants(); rd.Save != nil || rd.Snapshot.Index != 5 || len(rd.Committed) != 1 ||
+	c.CheckInvariants()
+	if rd.Save != nil || rd.Snapshot.Index != 5 || len(rd.Committed) != 1 ||
 		rd.Committed[0].Index != 21 || c.FirstIndex() != 21 || !c.Configuration().IsVoter(3) {
 		t.Errorf("Ready is %+v, with the configuration %v", rd, c.Configuration())
 	}

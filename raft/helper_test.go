@@ -112,7 +112,8 @@ func elect(t *testing.T, c *Core, n int) {
 func stepDown(t *testing.T, c *Core) {
 	t.Helper()
 	for n := 0; c.role == Leader; n++ {
-		if timeout(t, c); n > 100 {
+		timeout(t, c)
+		if n > 100 {
 			t.Fatal("it leads on without followers")
 		}
 	}

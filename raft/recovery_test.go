@@ -18,7 +18,8 @@ func TestAbstainingServerVotesOnlyInALaterTerm(t *testing.T) {
 			t.Errorf("in term %d: %v", term, reply)
 		}
 	}
-	if c.Abstain(0, 6); c.View().Vote != 2 {
+	c.Abstain(0, 6)
+	if c.View().Vote != 2 {
 		t.Errorf("its vote became %v", c.View().Vote)
 	}
 }
@@ -149,7 +150,8 @@ func TestSurveyingServerStaysOutOfRaft(t *testing.T) {
 func TestServerInCatchUpElectsOnlyLogsThatReachTheFloor(t *testing.T) {
 	c := catchingUp(t)
 	c.Campaign(0)
-	if step(t, c, Message{Type: TimeoutNow, From: 2, Term: 2}); c.role != Follower || c.votedFor != Abstained {
+	step(t, c, Message{Type: TimeoutNow, From: 2, Term: 2})
+	if c.role != Follower || c.votedFor != Abstained {
 		t.Errorf("a %s that has voted for %s", c.role, c.votedFor)
 	}
 	for _, index := range []uint64{4, 5} {
@@ -198,7 +200,8 @@ func TestCatchUpRestartsIfNoPeerHasTheFloor(t *testing.T) {
 	c.TakeReport(0, reportOf(3, 2, 3))
 	wantRecovery(t, c, CatchingUp, 2)
 	c.AcceptLoss(0)
-	if wantRecovery(t, c, CatchingUp); c.recovery.floor != (Position{2, 3}) {
+	wantRecovery(t, c, CatchingUp)
+	if c.recovery.floor != (Position{2, 3}) {
 		t.Errorf("the floor is %v", c.recovery.floor)
 	}
 }
@@ -225,7 +228,8 @@ func TestConnectedVoterProtectsItsCommittedEntries(t *testing.T) {
 		t.Errorf("it is still a %s", c.role)
 	}
 	c.PeerDown(0, 2)
-	if c.Campaign(0); c.role == Follower {
+	c.Campaign(0)
+	if c.role == Follower {
 		t.Error("it does not campaign after that voter has gone")
 	}
 }

@@ -76,7 +76,8 @@ func TestEveryEventRestartsTheElectionTimeout(t *testing.T) {
 		whole(c, "as a pre-candidate")
 		c.setNow(c.NextDeadline() - 1)
 		step(t, c, Message{Type: RequestPreVoteReply, From: 2, Term: 2})
-		if whole(c, "as a candidate"); c.role != Candidate {
+		whole(c, "as a candidate")
+		if c.role != Candidate {
 			t.Fatalf("a %s", c.role)
 		}
 		c.setNow(c.NextDeadline() - 1)
@@ -85,7 +86,8 @@ func TestEveryEventRestartsTheElectionTimeout(t *testing.T) {
 		whole(c, "after its leadership")
 		c.setNow(c.NextDeadline() - 1)
 		step(t, c, Message{Type: RequestVote, From: 3, Term: 3, LogIndex: 9, LogTerm: 2})
-		if whole(c, "after its vote"); c.votedFor != 3 {
+		whole(c, "after its vote")
+		if c.votedFor != 3 {
 			t.Fatalf("it voted for %s", c.votedFor)
 		}
 		c.setNow(c.NextDeadline() - 1)
@@ -198,7 +200,8 @@ func TestCheckQuorum(t *testing.T) {
 	drain(t, c)
 	for n := 0; c.role == Leader; n++ {
 		acknowledge(t, c, 2, 2, 6)
-		if timeout(t, c); n > 20 {
+		timeout(t, c)
+		if n > 20 {
 			t.Fatal("it still leads")
 		}
 	}
@@ -349,7 +352,8 @@ func TestRefinementsSwitchedWhileRunning(t *testing.T) {
 		t.Error("without CheckQuorum a leader without answers steps down")
 	}
 	leader.SetRefinements(true, true, true)
-	if timeout(t, leader); leader.role != Follower {
+	timeout(t, leader)
+	if leader.role != Follower {
 		t.Error("with CheckQuorum again it still leads")
 	}
 

@@ -93,7 +93,10 @@ func (s *scenario) run(d time.Duration) {
 			m := s.inFlight[0]
 			s.now, s.inFlight = m.arrival, s.inFlight[1:]
 			must.Succeed(s.t, s.cores[m.To].Step(s.now, m.Message))
-		} else if s.now = min(next, end); next > end {
+			continue
+		}
+		s.now = min(next, end)
+		if next > end {
 			return
 		}
 	}
@@ -120,7 +123,8 @@ func (s *scenario) process(id ID, c *Core) {
 			must.Succeed(s.t, c.Saved(s.now, rd.Save.Seq))
 		}
 	}
-	if c.CheckInvariants(); c.role == Leader {
+	c.CheckInvariants()
+	if c.role == Leader {
 		if other := s.leaders[c.currentTerm]; other != None && other != id {
 			s.t.Fatalf("servers %d and %d lead in term %d", other, id, c.currentTerm)
 		}
@@ -162,7 +166,8 @@ func TestServersWithAndWithoutPreVoteElectALeader(t *testing.T) {
 		must.Succeed(t, s.cores[3].SetRefinements(false, true, true))
 		s.isolate(3)
 		s.propose(1)
-		if s.run(5 * time.Second); s.cores[3].currentTerm <= s.cores[2].currentTerm {
+		s.run(5 * time.Second)
+		if s.cores[3].currentTerm <= s.cores[2].currentTerm {
 			t.Fatal("server 3 has not raised its term")
 		}
 		must.Succeed(t, s.cores[3].SetRefinements(true, true, true))
@@ -189,7 +194,8 @@ func TestTransferInAJointConfigurationToAServerThatNeedsASnapshot(t *testing.T) 
 		}
 		term := target.currentTerm
 		old.Campaign(s.now)
-		if s.run(3 * time.Second); s.commitAmong(2, 3, 4) != 4 || target.currentTerm != term {
+		s.run(3 * time.Second)
+		if s.commitAmong(2, 3, 4) != 4 || target.currentTerm != term {
 			t.Error("the removed leader has caused an election")
 		}
 	})
@@ -214,7 +220,8 @@ func TestVoterLearnsOfItsDemotionFromASnapshot(t *testing.T) {
 		index := s.propose(1)
 		_, err := demoted.ReadIndex(s.now)
 		must.Succeed(t, err)
-		if s.run(3 * time.Second); s.isCommitted(index) || len(s.reads[3]) > 0 || leader.role == Leader {
+		s.run(3 * time.Second)
+		if s.isCommitted(index) || len(s.reads[3]) > 0 || leader.role == Leader {
 			t.Errorf("the learner counts toward a quorum: committed %t, reads %v, server 1 is a %v",
 				s.isCommitted(index), s.reads[3], leader.role)
 		}
@@ -235,12 +242,14 @@ func TestLeaderThatLeavesASoleVoterServesNoStaleRead(t *testing.T) {
 		s.cores[2].Campaign(s.now)
 		s.run(0)
 		index := s.propose(2)
-		if s.run(0); !s.isCommitted(index) || old.role != Leader {
+		s.run(0)
+		if !s.isCommitted(index) || old.role != Leader {
 			t.Fatalf("committed %t, and server 1 is a %v", s.isCommitted(index), old.role)
 		}
 		_, err := old.ReadIndex(s.now)
 		must.Succeed(t, err)
-		if s.run(2 * time.Second); len(s.reads[1]) > 0 {
+		s.run(2 * time.Second)
+		if len(s.reads[1]) > 0 {
 			t.Errorf("server 1 serves the read %v, although entry %d is committed", s.reads[1], index)
 		}
 	})
@@ -272,7 +281,8 @@ func TestFollowerCatchesUpAlthoughItsSnapshotIsReplacedInTransit(t *testing.T) {
 		replaceSnapshot(4)
 		s.run(300 * time.Millisecond)
 		s.isolate(2)
-		if s.run(300 * time.Millisecond); s.cores[3].commitIndex != leader.commitIndex {
+		s.run(300 * time.Millisecond)
+		if s.cores[3].commitIndex != leader.commitIndex {
 			t.Fatalf("the follower is behind: %+v", leader.Status().Progress)
 		}
 		s.commitAmong(1, 3)

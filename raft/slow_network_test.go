@@ -14,7 +14,8 @@ const broadcast = time.Second
 func TestElectionTimeoutFollowsBroadcastTime(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1))
 	for _, d := range []time.Duration{0, time.Millisecond, testTimeout / 3} {
-		if c.SetBroadcastTime(d); c.timeout() != testTimeout {
+		c.SetBroadcastTime(d)
+		if c.timeout() != testTimeout {
 			t.Errorf("%s with a broadcast time of %s", c.timeout(), d)
 		}
 	}

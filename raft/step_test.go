@@ -317,8 +317,11 @@ func (s *script) chunk(m *Message, c *Core) {
 		Configuration: s.configuration()}
 	if in := &c.incoming; in.Index > 0 && s.next(4) > 0 {
 		m.Term, m.LogIndex, m.LogTerm, k.Size, k.Offset = in.term, in.Index, in.Term, in.size, s.near(uint64(len(in.Data)))
-	} else if m.LogIndex += uint64(s.next(3)); s.next(4) > 0 {
-		m.LogTerm = max(1, m.LogTerm)
+	} else {
+		m.LogIndex += uint64(s.next(3))
+		if s.next(4) > 0 {
+			m.LogTerm = max(1, m.LogTerm)
+		}
 	}
 	k.Data = make([]byte, s.next(40))
 	if room := k.Size - min(k.Size, k.Offset); uint64(len(k.Data)) > room && s.next(8) > 0 {

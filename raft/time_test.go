@@ -25,7 +25,8 @@ func TestSuspendedFollowerDoesNotCampaign(t *testing.T) {
 	}
 	// A tick that is late by less than an election timeout does not mean a suspension.
 	c.Tick(c.NextDeadline() + testTimeout/2)
-	if drain(t, c); c.role != PreCandidate {
+	drain(t, c)
+	if c.role != PreCandidate {
 		t.Fatalf("a %s", c.role)
 	}
 }
@@ -50,14 +51,16 @@ func TestSlowTimersAreNotMistakenForSuspension(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1))
 	for n := 1; c.role == Follower; n++ {
 		c.Tick(c.now + time.Minute)
-		if drain(t, c); n > 2 {
+		drain(t, c)
+		if n > 2 {
 			t.Fatal("it never campaigns")
 		}
 	}
 	c = lead(t, testConfig(), 3)
 	for n := 1; c.role == Leader; n++ {
 		c.Tick(c.now + time.Second)
-		if drain(t, c); n > 20 {
+		drain(t, c)
+		if n > 20 {
 			t.Fatal("it never steps down")
 		}
 	}
@@ -80,7 +83,8 @@ func TestSoleVoterLeadsAtOnce(t *testing.T) {
 		t.Fatalf("it waits until %s", c.NextDeadline())
 	}
 	c.Tick(time.Hour)
-	if drain(t, c); c.role != Leader || c.commitIndex != 2 {
+	drain(t, c)
+	if c.role != Leader || c.commitIndex != 2 {
 		t.Fatalf("a %s that committed %d", c.role, c.commitIndex)
 	}
 }
@@ -92,7 +96,8 @@ func TestTimeRunsBackwards(t *testing.T) {
 	c.Tick(0)
 	must.Succeed(t, c.Step(0, Message{Type: AppendEntriesReply, From: 2, To: 1, Term: 2, LogIndex: 2}))
 	c.PeerDown(-time.Hour, 3)
-	if drain(t, c); c.now != before || c.role != Leader {
+	drain(t, c)
+	if c.now != before || c.role != Leader {
 		t.Fatalf("a %s at %s, was %s", c.role, c.now, before)
 	}
 }

@@ -331,7 +331,8 @@ func TestMoveWhileMachineIsPartitioned(t *testing.T) {
 		}
 		moves.notice()
 		time.Sleep(10 * time.Millisecond)
-		if watcher.conn.mu.Lock(); len(watcher.conn.queue) != 2 {
+		watcher.conn.mu.Lock()
+		if len(watcher.conn.queue) != 2 {
 			t.Errorf("the other client got %d messages, want welcome and joined", len(watcher.conn.queue))
 		}
 		watcher.conn.mu.Unlock()
@@ -385,7 +386,8 @@ func TestDrain(t *testing.T) {
 		}
 		moves.join(1)
 		time.Sleep(100 * time.Millisecond)
-		if watcher.read(); len(watcher.present) != 2 {
+		watcher.read()
+		if len(watcher.present) != 2 {
 			t.Errorf("while they move, %v are listed, want both", watcher.present)
 		}
 		if err := <-done; err != nil || time.Since(began) > MoveWait+time.Second {

@@ -37,7 +37,8 @@ func oursAt(k contender, base string) contender {
 // withBases returns the contenders, with each tabraft contender followed by a copy for each other commit.
 func (s *session) withBases(contenders []contender) (all []contender) {
 	for _, k := range contenders {
-		if all = append(all, k); k.name == ours.name {
+		all = append(all, k)
+		if k.name == ours.name {
 			for _, base := range s.bases {
 				all = append(all, oursAt(k, base))
 			}

@@ -89,7 +89,8 @@ func (s *session) compare(rounds int, cases []testCase) [][]*sample {
 				k, req := all[i][j], c.request
 				req.Variant = k.contender.variant
 				res, err := s.request(k.contender, req)
-				if k.rounds = append(k.rounds, res); err != nil {
+				k.rounds = append(k.rounds, res)
+				if err != nil {
 					k.err = err
 					continue
 				}

@@ -79,7 +79,8 @@ func (c *processCluster) fail(err error) {
 
 func (c *processCluster) addAddress() {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if c.fail(err); err == nil {
+	c.fail(err)
+	if err == nil {
 		c.addresses = append(c.addresses, l.Addr().String())
 		l.Close()
 	}
@@ -95,7 +96,8 @@ func (c *processCluster) launch(id int) *process {
 	in, err := p.cmd.StdinPipe()
 	c.fail(err)
 	out, err := p.cmd.StdoutPipe()
-	if c.fail(err); c.err == nil {
+	c.fail(err)
+	if c.err == nil {
 		c.err = p.cmd.Start()
 	}
 	p.in, p.out = json.NewEncoder(in), json.NewDecoder(out)

@@ -75,7 +75,8 @@ func (s *session) measureCommits(programs []string, database bool) (rates [][][]
 			for _, j := range turns(round, len(clusters)) {
 				c := clusters[j]
 				res := c.leader.request(replica.Request{Op: replica.Load, Clients: clients, Millis: 500})
-				if c.settle(); round > 0 {
+				c.settle()
+				if round > 0 {
 					rates[i][j] = append(rates[i][j], float64(res.Commits)/res.Took.Seconds())
 				}
 			}

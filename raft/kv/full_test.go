@@ -92,7 +92,8 @@ func fullCases() iter.Seq[fullCase] {
 			}, commands...)
 			for _, c := range cases {
 				for _, free := range []int{0, 1, 98, 99, 165, 400} {
-					if c.before, c.free = before, free; !yield(c) {
+					c.before, c.free = before, free
+					if !yield(c) {
 						return
 					}
 				}

@@ -45,7 +45,8 @@ func (m *Map) Snapshot() []byte {
 			continue
 		}
 		o := m.owners[e.Key]
-		if dst = appendText(dst, o.name); o.name != "" {
+		dst = appendText(dst, o.name)
+		if o.name != "" {
 			dst = binary.AppendUvarint(dst, o.since)
 		}
 	}

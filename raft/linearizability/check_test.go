@@ -270,7 +270,8 @@ func TestMinimizingADuplicatedAppendIsFast(t *testing.T) {
 	for i := range 40 {
 		text := fmt.Sprintf("x 10 %d y", i)
 		p.append(10, text)
-		if value += text; i == 24 {
+		value += text
+		if i == 24 {
 			value += text
 		}
 	}

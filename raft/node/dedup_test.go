@@ -23,7 +23,8 @@ func TestCommandsAreAppliedOnceWhenTheLeaderStops(t *testing.T) {
 				leader, follower := c.leader(), c.anyFollower()
 				c.propose(follower, "first")
 				wait := c.proposeAll(follower, "c", 64)
-				if time.Sleep(time.Duration(after) * time.Millisecond); clean {
+				time.Sleep(time.Duration(after) * time.Millisecond)
+				if clean {
 					leader.HandOver()
 				}
 				leader.crash()
@@ -72,7 +73,8 @@ func TestCommandsAreAppliedOnceUnderRandomFaults(t *testing.T) {
 			}
 			total := 0
 			for round := range waits {
-				if total += succeeded[round]; applied[round] < succeeded[round] {
+				total += succeeded[round]
+				if applied[round] < succeeded[round] {
 					t.Errorf("seed %d, round %d: %d succeeded, %d applied", seed, round, succeeded[round], applied[round])
 				}
 			}
@@ -223,7 +225,8 @@ func TestCommandsAreNotRepeatedWhileAServerIsOld(t *testing.T) {
 			c.awaitLeader().crash()
 			errs := wait()
 			for _, err := range errs {
-				if uncertain++; !errors.Is(err, ErrUncertain) {
+				uncertain++
+				if !errors.Is(err, ErrUncertain) {
 					t.Errorf("a command ends with %v", err)
 				}
 			}

@@ -91,7 +91,8 @@ func TestStableLeaderAndFastFailoverAtAnyLatency(t *testing.T) {
 			}
 			most := 2*time.Second + 4*c.roundTrip
 			for how, times := range seen.failovers {
-				if slices.Sort(times); times[len(times)/2] > most {
+				slices.Sort(times)
+				if times[len(times)/2] > most {
 					t.Errorf("%s: another leads after %v, want a median of at most %v", how, times, most)
 				}
 			}

@@ -88,7 +88,8 @@ func (s *loneServer) firstReport() recovery.Report {
 // expectNoRaft checks that the server neither follows server 2 nor asks for its vote.
 func (s *loneServer) expectNoRaft() {
 	s.replicate(raft.EntryNoop, nil)
-	if time.Sleep(2 * time.Second); s.Status().Term != 2 || s.messages.Load() > 0 {
+	time.Sleep(2 * time.Second)
+	if s.Status().Term != 2 || s.messages.Load() > 0 {
 		s.t.Errorf("it is in term %d, and has sent %d messages", s.Status().Term, s.messages.Load())
 	}
 }
@@ -100,7 +101,8 @@ func TestFirstReportOfAFollowerShowsASecondHistory(t *testing.T) {
 		other = s.firstReport()
 	})
 	withLoneServer(t, Recovery{History: `{"commits":[{"t":2,"i":2,"n":7}]}`}, func(t *testing.T, s *loneServer) {
-		if s.hear(other); s.Status().Foreign[2] == 0 || len(s.firstReport().Diverged) != 1 {
+		s.hear(other)
+		if s.Status().Foreign[2] == 0 || len(s.firstReport().Diverged) != 1 {
 			t.Errorf("it does not notice, or does not say so: %+v", s.firstReport())
 		}
 	})
@@ -109,7 +111,8 @@ func TestFirstReportOfAFollowerShowsASecondHistory(t *testing.T) {
 func TestServerWithAnotherHistoryIsIgnored(t *testing.T) {
 	withLoneServer(t, Recovery{}, func(t *testing.T, s *loneServer) {
 		s.hear(recovery.Report{Apart: true, Yours: &recovery.Durable{Watermark: recovery.Watermark{Term: 9}}})
-		if s.expectNoRaft(); s.Status().Recovery.Phase != PhaseNormal {
+		s.expectNoRaft()
+		if s.Status().Recovery.Phase != PhaseNormal {
 			t.Error("it believes that server's watermark")
 		}
 	})
@@ -132,10 +135,12 @@ func TestRefusalOfAHistoryIsMutual(t *testing.T) {
 func TestReplacedDirectoryStaysOutOfService(t *testing.T) {
 	const history = `{"age":5,"successor":{"id":8,"place":"0000000000000003","age":20000000000},"outlived":[9]}`
 	withLoneServer(t, Recovery{History: history}, func(t *testing.T, s *loneServer) {
-		if s.expectNoRaft(); !s.firstReport().Phase.Silent() || len(s.firstReport().Overruled) != 1 {
+		s.expectNoRaft()
+		if !s.firstReport().Phase.Silent() || len(s.firstReport().Overruled) != 1 {
 			t.Errorf("%+v", s.firstReport())
 		}
-		if time.Sleep(tellTime); !errors.Is(s.Err(), ErrSuperseded) {
+		time.Sleep(tellTime)
+		if !errors.Is(s.Err(), ErrSuperseded) {
 			t.Error(s.Err())
 		}
 	})
@@ -159,7 +164,8 @@ func TestReportedLossIsStored(t *testing.T) {
 	withLoneServer(t, Recovery{}, func(t *testing.T, s *loneServer) {
 		s.hear(recovery.Report{}) // so that nothing else is left to save
 		s.hear(recovery.Report{Yours: &recovery.Durable{Watermark: recovery.Watermark{Term: 9}}})
-		if s.expectNoRaft(); s.disk.LoadRecovery().Lost == "" {
+		s.expectNoRaft()
+		if s.disk.LoadRecovery().Lost == "" {
 			t.Error("a restart would end the recovery")
 		}
 	})
@@ -178,7 +184,8 @@ func TestRolledBackServerStopsWithoutRepair(t *testing.T) {
 func TestWatermarksAreStoredRegularlyAndOnDisconnection(t *testing.T) {
 	withLoneServer(t, Recovery{}, func(t *testing.T, s *loneServer) {
 		expect := func(term string) {
-			if synctest.Wait(); !strings.Contains(s.disk.LoadRecovery().Watermarks, `"term":`+term) {
+			synctest.Wait()
+			if !strings.Contains(s.disk.LoadRecovery().Watermarks, `"term":`+term) {
 				t.Errorf("term %s is not in %+v", term, s.disk.LoadRecovery())
 			}
 		}
@@ -200,7 +207,8 @@ func TestHistoryFollowsTheCommittedLog(t *testing.T) {
 		s.replicate(raft.EntryNoop, nil)
 		_, err := s.Snapshot(t.Context())
 		must.Succeed(t, err)
-		if synctest.Wait(); len(recovery.DecodeHistory(s.disk.LoadRecovery().History).Commits) != 2 {
+		synctest.Wait()
+		if len(recovery.DecodeHistory(s.disk.LoadRecovery().History).Commits) != 2 {
 			t.Fatalf("after compaction: %+v", s.disk.LoadRecovery())
 		}
 		s.hear(recovery.Report{Commits: recovery.DecodeHistory(history).Commits})
@@ -231,7 +239,8 @@ func TestAdmissionIsNotBeforeTheLeadersCommit(t *testing.T) {
 func TestJoiningServerOutlastsAnEarlierRemovalOfItsID(t *testing.T) {
 	withLoneServer(t, Recovery{History: `{"joining":true}`}, func(t *testing.T, s *loneServer) {
 		s.replicate(raft.EntryConfiguration, (&raft.Configuration{Voters: []raft.ID{2, 3}}).Encode())
-		if time.Sleep(time.Second); s.Err() != nil || s.joins.Load() == 0 {
+		time.Sleep(time.Second)
+		if s.Err() != nil || s.joins.Load() == 0 {
 			t.Errorf("error %v, %d requests to join", s.Err(), s.joins.Load())
 		}
 	})
@@ -257,7 +266,8 @@ func TestMemberThatHasJoinedAgainDoesNotCountAsRemoved(t *testing.T) {
 		recovery.NodeOf(s.Node).Attach([]raft.ID{1, 2, 3, 4})
 		conf := raft.Configuration{Voters: []raft.ID{1, 2, 3}, Learners: []raft.ID{4}}
 		s.replicate(raft.EntryConfiguration, conf.Encode())
-		if s.hear(recovery.Report{Removed: []raft.ID{4}}); len(s.firstReport().Removed) > 0 {
+		s.hear(recovery.Report{Removed: []raft.ID{4}})
+		if len(s.firstReport().Removed) > 0 {
 			t.Errorf("%+v", s.firstReport())
 		}
 	})
@@ -270,7 +280,8 @@ func TestRemovalNoticeWaitsForAComparisonOfHistories(t *testing.T) {
 			s.hear(recovery.Report{Mine: recovery.Durable{Commit: commit, CommitTerm: commit}})
 			time.Sleep(time.Second) // the server campaigns, and so expects an answer
 			notifyRemoval(&server{Node: s.Node}, 2)
-			if synctest.Wait(); (s.Err() != nil) != (commit == 2) {
+			synctest.Wait()
+			if (s.Err() != nil) != (commit == 2) {
 				t.Errorf("after a report of commit %d: %v", commit, s.Err())
 			}
 		}

@@ -34,7 +34,8 @@ type overload struct {
 func (s *overload) note(now, late, times, timeout time.Duration) (added time.Duration) {
 	for ; now-s.at >= overloadHalfLife && s.wanted[0] > 0; s.at += overloadHalfLife {
 		for i, d := range s.wanted {
-			if s.wanted[i] = d / 2; d/2 < timeout/overloadThreshold {
+			s.wanted[i] = d / 2
+			if d/2 < timeout/overloadThreshold {
 				s.wanted[i] = 0
 			}
 		}

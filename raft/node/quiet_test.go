@@ -11,7 +11,8 @@ import (
 func TestSetQuietWithoutAnIdleIntervalExcusesNoLateHeartbeat(t *testing.T) {
 	withLoneServer(t, Recovery{}, func(t *testing.T, s *loneServer) {
 		s.SetQuiet(time.Hour)
-		if synctest.Wait(); s.leaderSilence() != s.cfg.Raft.HeartbeatInterval {
+		synctest.Wait()
+		if s.leaderSilence() != s.cfg.Raft.HeartbeatInterval {
 			t.Errorf("it expects a heartbeat every %v", s.leaderSilence())
 		}
 	})

@@ -35,7 +35,8 @@ func (n *Node) processReady(now time.Duration) {
 			n.save(now, rd.Save)
 		}
 		if rd.Snapshot != nil {
-			if n.executor.restore(rd.Snapshot); n.err != nil {
+			n.executor.restore(rd.Snapshot)
+			if n.err != nil {
 				return
 			}
 		}

@@ -214,7 +214,8 @@ func (f *bootstrapCluster) settle(commands ...string) {
 func (f *bootstrapCluster) expectNoLeader() {
 	f.t.Helper()
 	for range 200 {
-		if time.Sleep(100 * time.Millisecond); f.leader() != nil {
+		time.Sleep(100 * time.Millisecond)
+		if f.leader() != nil {
 			f.t.Fatalf("server %d was elected", f.leader().id)
 		}
 	}
@@ -245,7 +246,8 @@ func TestBootstrapWaitsForAllInitialMembers(t *testing.T) {
 			phases = append(phases, f.phase(1), f.phase(2), f.phase(3))
 			return f.leader() != nil
 		})
-		if f.settle(); slices.Max(phases) != PhaseBootstrap {
+		f.settle()
+		if slices.Max(phases) != PhaseBootstrap {
 			t.Errorf("an initial member was in phase %d", slices.Max(phases))
 		}
 	})
@@ -395,7 +397,8 @@ func TestWipedServerThatHadJoinedRecovers(t *testing.T) {
 		delete(f.disks, 3)
 		f.disks[2].recovery.Watermarks = ""
 		f.up(2, 3)
-		if f.expectNoLeader(); f.phase(3) != PhaseSurvey {
+		f.expectNoLeader()
+		if f.phase(3) != PhaseSurvey {
 			t.Errorf("phase %d", f.phase(3))
 		}
 		f.up(1)
@@ -424,7 +427,8 @@ func TestLostMajorityWaitsForAcceptLoss(t *testing.T) {
 		delete(f.disks, 2)
 		delete(f.disks, 3)
 		f.up(1, 2, 3)
-		if f.expectNoLeader(); f.phase(2) != PhaseMajorityLost {
+		f.expectNoLeader()
+		if f.phase(2) != PhaseMajorityLost {
 			t.Errorf("phase %d", f.phase(2))
 		}
 		f.servers[2].AcceptLoss()
@@ -455,8 +459,10 @@ func TestMovedClusterNeedsAListOrAcceptLoss(t *testing.T) {
 			if listed {
 				f.configure = func(cfg *Config) { cfg.Transport = listedPort{cfg.Transport.(*MemoryPort), f.ids()} }
 			}
-			if f.up(f.ids()...); !listed {
-				if f.expectNoLeader(); f.phase(1) != PhaseMajorityLost {
+			f.up(f.ids()...)
+			if !listed {
+				f.expectNoLeader()
+				if f.phase(1) != PhaseMajorityLost {
 					t.Errorf("phase %d", f.phase(1))
 				}
 				f.servers[1].AcceptLoss()

@@ -193,7 +193,8 @@ func TestRemovalForAbsenceDoesNotDependOnTiming(t *testing.T) {
 		c.until("it is removed", 2*removeAfter, func() bool { return len(c.voters()) == 3 })
 		mute.call(func() { mute.cfg.Transport = transport }, func(error) {})
 		leader.PeerUp(mute.id)
-		if <-mute.Done(); mute.Err() != ErrRemovedAway {
+		<-mute.Done()
+		if mute.Err() != ErrRemovedAway {
 			t.Errorf("it stopped with %v", mute.Err())
 		}
 	})

@@ -64,7 +64,8 @@ func (n *Node) report(to raft.ID) string {
 	report.Removed, report.Proposals = r.history.Removed, r.history.Proposals
 	report.Origin, report.Admitted = r.history.Origin, r.history.Admitted
 	report.Successor, report.Overruled = r.history.Successor, r.history.Overruled
-	if report.Incarnation = r.incarnation; n.cfg.Repair {
+	report.Incarnation = r.incarnation
+	if n.cfg.Repair {
 		report.Serving, report.Twins = r.rivals.Serving(n.now()), r.twins.Refused(n.now())
 	}
 	for _, rival := range r.rivals.All {
@@ -130,7 +131,8 @@ func (n *Node) takeReport(now time.Duration, from raft.ID, report *recovery.Repo
 	if len(r.heard) >= recovery.MaxServers && r.heard[from] == nil {
 		clear(r.heard)
 	}
-	if r.heard[from] = report; r.bootstrap != nil || n.cfg.Repair && n.cluster == 0 {
+	r.heard[from] = report
+	if r.bootstrap != nil || n.cfg.Repair && n.cluster == 0 {
 		return // findCluster reads it
 	}
 	ours := n.cluster != 0 && report.Cluster == n.cluster
@@ -203,7 +205,8 @@ func (n *Node) checkForLoss(now time.Duration, report *recovery.Report) {
 	case !n.cfg.Repair && (report.Loaded == nil || r.storage == nil):
 		n.end(ErrRolledBack)
 	default:
-		if r.noteLoss(n.core, now, reason); report.Cluster != 0 {
+		r.noteLoss(n.core, now, reason)
+		if report.Cluster != 0 {
 			n.enterCluster(report.Cluster) // there may be no leader that could answer a Join
 		}
 	}

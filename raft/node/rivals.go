@@ -59,7 +59,8 @@ func (n *Node) meet(now time.Duration, rival recovery.Rival) {
 // is, the server neither takes Raft's messages nor campaigns.
 func (n *Node) followVerdict(now time.Duration) {
 	r := &n.recovery
-	if r.saveHistory(); !r.rivals.Superseded() {
+	r.saveHistory()
+	if !r.rivals.Superseded() {
 		r.stopAt = 0
 	} else if r.stopAt == 0 {
 		r.stopAt = now + tellTime

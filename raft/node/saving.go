@@ -80,7 +80,8 @@ func (n *Node) checkSlowSaves(now time.Duration) {
 	slow := len(s.inFlight) > 0 && now-s.inFlight[0].began >= SlowSave
 	if slow || s.slow {
 		was := s.slow
-		if s.slow = slow; slow {
+		s.slow = slow
+		if slow {
 			s.since = s.inFlight[0].began
 		}
 		switch {
@@ -131,13 +132,15 @@ func (n *Node) takeSaveResults(now time.Duration) {
 			n.end(fmt.Errorf("storage failed: %w", x.err))
 			return
 		}
-		if n.saving.end(x.seq); x.seq == 0 {
+		n.saving.end(x.seq)
+		if x.seq == 0 {
 			continue // a save by storeCommit, which the core did not request
 		}
 		if n.executor.holdSave(x.seq) {
 			continue
 		}
-		if n.saved(now, x.seq); n.err != nil {
+		n.saved(now, x.seq)
+		if n.err != nil {
 			return
 		}
 	}

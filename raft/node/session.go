@@ -155,7 +155,8 @@ func (c *Client) opened(s *session) []sessionCommand {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	waiting := c.waiting
-	if c.waiting = nil; len(waiting) == 0 {
+	c.waiting = nil
+	if len(waiting) == 0 {
 		c.session, c.opening = s, false
 	}
 	return waiting

@@ -65,7 +65,8 @@ func (w *worker) checkSlowApply(now time.Duration) {
 	if w.queuedTo > n.applied && now-a.sampledAt >= sampleInterval && len(a.unapplied) < maxSamples {
 		a.unapplied, a.sampledAt = append(a.unapplied, commitSample{w.queuedTo, now}), now
 	}
-	if a.since = time.Duration(w.calledAt.Load()); len(a.unapplied) > 0 {
+	a.since = time.Duration(w.calledAt.Load())
+	if len(a.unapplied) > 0 {
 		a.since = min(a.since, a.unapplied[0].at)
 	}
 	snapshot := w.restoring.Load()

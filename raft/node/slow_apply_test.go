@@ -117,7 +117,8 @@ func TestApplyThatHangsEverywhereCausesNoElection(t *testing.T) {
 			stalled[i].Store(true)
 		}
 		c.leader().ProposeFunc([]byte("second"), 0, func(Result, error) {})
-		if time.Sleep(4 * slowApply); len(seen()) != 3 {
+		time.Sleep(4 * slowApply)
+		if len(seen()) != 3 {
 			t.Errorf("the events are %v", seen())
 		}
 	})

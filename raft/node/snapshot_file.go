@@ -220,7 +220,8 @@ func (r *blockReader) nextBlock() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r.got.add(block); r.got.size >= r.want.size && r.got != r.want {
+	r.got.add(block)
+	if r.got.size >= r.want.size && r.got != r.want {
 		return nil, fmt.Errorf("%w: the file has another snapshot", errDamaged)
 	}
 	return block[:len(block)-crcSize], nil

@@ -340,7 +340,8 @@ type slowSnapshotMachine struct {
 }
 
 func (m *slowSnapshotMachine) Snapshot() []byte {
-	if m.all++; m.node.Load().core.View().Role == raft.Leader { // safe, because the event loop is the caller
+	m.all++
+	if m.node.Load().core.View().Role == raft.Leader { // safe, because the event loop is the caller
 		m.asLeader++
 	}
 	time.Sleep(200 * time.Millisecond)

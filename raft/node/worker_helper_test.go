@@ -138,7 +138,8 @@ func withWorkers(t *testing.T, test func(t *testing.T, c *workerCluster)) {
 		c := &workerCluster{cluster: plain, stores: map[raft.ID]*memorySnapshots{}}
 		c.launch = func(cfg Config) (*Node, error) {
 			machine := &tunableMachine{cfg.Machine.(*list), c.delays[cfg.ID], c.pause, c.restoreTime}
-			if cfg.Machine = machine; c.stream {
+			cfg.Machine = machine
+			if c.stream {
 				cfg.Machine = streamingMachine{machine}
 			}
 			if c.old[cfg.ID] {

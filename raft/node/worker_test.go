@@ -60,7 +60,8 @@ func TestCommandsAreAppliedWhileAStreamIsWritten(t *testing.T) {
 		for i := 0; leader.Status().SnapshotIndex == 0; i++ {
 			time.Sleep(100 * time.Millisecond)
 			began := time.Now()
-			if c.propose(leader, fmt.Sprint(i)); time.Since(began) > 10*time.Millisecond {
+			c.propose(leader, fmt.Sprint(i))
+			if time.Since(began) > 10*time.Millisecond {
 				t.Fatalf("a command takes %v", time.Since(began))
 			}
 		}
@@ -87,7 +88,8 @@ func TestSlowNonStreamingSnapshotCausesNoElection(t *testing.T) {
 		for i := range 40 {
 			c.propose(c.anyFollower(), fmt.Sprint(i))
 		}
-		if c.awaitAgreement(); c.leader().Status().SnapshotIndex == 0 {
+		c.awaitAgreement()
+		if c.leader().Status().SnapshotIndex == 0 {
 			t.Error("there was no snapshot")
 		}
 	})
@@ -186,11 +188,13 @@ func TestNewServerCatchesUpUnderLoad(t *testing.T) {
 		c.net.mu.Unlock()
 		joiner := c.start(4)
 		for i := 0; joiner.Status().LastApplied == 0; i++ {
-			if c.propose(c.leader(), fmt.Sprint(i, strings.Repeat("y", 30_000))); i > 1000 {
+			c.propose(c.leader(), fmt.Sprint(i, strings.Repeat("y", 30_000)))
+			if i > 1000 {
 				t.Fatal("the transfer does not end")
 			}
 		}
-		if c.awaitAgreement(); joiner.machine.restores() != 1 {
+		c.awaitAgreement()
+		if joiner.machine.restores() != 1 {
 			t.Errorf("%d restores", joiner.machine.restores())
 		}
 	})
@@ -213,7 +217,8 @@ func TestStreamerLogIsEvictedFromMemory(t *testing.T) {
 		away.crash()
 		write("while away", 80)
 		c.start(away.id)
-		if c.awaitAgreement(); away.machine.restores() > 0 {
+		c.awaitAgreement()
+		if away.machine.restores() > 0 {
 			t.Error("the leader has not kept the log for a follower that was away")
 		}
 		write("together", 10)
@@ -254,7 +259,8 @@ func TestDamagedSnapshotStopsItsServer(t *testing.T) {
 						!errors.Is(err, errDamaged) && !errors.Is(err, fs.ErrNotExist) {
 						t.Errorf("when %s: %v", when, err)
 					}
-					if leader.crash(); when != "it starts" {
+					leader.crash()
+					if when != "it starts" {
 						c.start(leader.id)
 					}
 				}
@@ -306,7 +312,8 @@ func TestStopWaitsForTheStateMachine(t *testing.T) {
 		leader.Stop()
 		applied := len(leader.machine.applied())
 		errs := wait()
-		if time.Sleep(5 * time.Second); applied != 2 || len(leader.machine.applied()) != 2 || len(errs) != 1 {
+		time.Sleep(5 * time.Second)
+		if applied != 2 || len(leader.machine.applied()) != 2 || len(errs) != 1 {
 			t.Errorf("%d applied, later %d; %v", applied, len(leader.machine.applied()), errs)
 		}
 	})

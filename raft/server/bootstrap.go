@@ -109,7 +109,8 @@ func (cfg *Config) bootstrap(log *wal.Log) (b node.Bootstrap, err error) {
 		if b.First, history.Ancestry, err = restoreBackup(cfg.Restore, cfg.Dir, voters); err != nil {
 			return b, err
 		}
-		if b.Cluster |= idRestored; lost == recovery.EmptyStorage || lost == unfinishedRestore {
+		b.Cluster |= idRestored
+		if lost == recovery.EmptyStorage || lost == unfinishedRestore {
 			lost = "" // there is no data to protect, and the ancestry still shows that a restore has begun
 		}
 	}

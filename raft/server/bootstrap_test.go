@@ -84,7 +84,8 @@ func TestStartRefusesABackupThatItCannotRestore(t *testing.T) {
 // The server never gets to store the backup, as if it were killed while it read a large one.
 func TestFailedRestoreStartsNoEmptyCluster(t *testing.T) {
 	m := newMembers(t, 1)[0]
-	if m.cfg.Restore = m.cfg.Certificate; m.tryStart() == nil {
+	m.cfg.Restore = m.cfg.Certificate
+	if m.tryStart() == nil {
 		t.Fatal("a certificate was restored")
 	}
 	m.cfg.Restore = ""
@@ -203,7 +204,8 @@ func TestFailedBackupIsReported(t *testing.T) {
 	}()
 	m.Stop()
 	w := httptest.NewRecorder()
-	if m.ServeBackup(w, httptest.NewRequest("GET", "/", nil)); w.Code != http.StatusServiceUnavailable {
+	m.ServeBackup(w, httptest.NewRequest("GET", "/", nil))
+	if w.Code != http.StatusServiceUnavailable {
 		t.Errorf("status %d", w.Code)
 	}
 }
@@ -240,7 +242,8 @@ func openRelease(t *testing.T, folder string) {
 	for _, restore := range []string{"", filepath.Join(folder, "backup"), stopped.backupDir(registryMachine{})} {
 		all := newMembers(t, 3)
 		for _, m := range all {
-			if m.cfg.Restore = restore; restore == "" {
+			m.cfg.Restore = restore
+			if restore == "" {
 				copyDir(m)
 			}
 		}

@@ -72,7 +72,8 @@ func newMembers(t *testing.T, n int) []*member {
 		}
 		m.install(shared)
 		t.Cleanup(func() {
-			if m.stop(); t.Failed() {
+			m.stop()
+			if t.Failed() {
 				t.Logf("server %d:\n%s", m.cfg.ID, m.out)
 			}
 		})

@@ -40,7 +40,8 @@ func (s *Server) logEvent(e node.Event) {
 		if r.Phase == node.PhaseNormal && s.phase > node.PhaseBootstrap {
 			s.log.Info("recovered: this server has caught up with the leader")
 		}
-		if s.phase = r.Phase; r.Phase != node.PhaseBootstrap {
+		s.phase = r.Phase
+		if r.Phase != node.PhaseBootstrap {
 			dropProposal(s.dir)
 		}
 		if s.reminder != nil {

@@ -147,7 +147,8 @@ func TestFirstServerThatBootstrapsAgainStopsAndSaysWhatToDo(t *testing.T) {
 	all[0].wipe()
 	start(all[0])
 	all[0].awaitLog("move this directory away and start again with Join")
-	if <-all[0].Done(); !errors.Is(all[0].Err(), node.ErrSuperseded) {
+	<-all[0].Done()
+	if !errors.Is(all[0].Err(), node.ErrSuperseded) {
 		t.Error(all[0].Err())
 	}
 	all[0].wipe()
@@ -195,18 +196,21 @@ func TestClusterIDProposalSurvivesARestartDuringBootstrap(t *testing.T) {
 	start(all[0])
 	before := proposal()
 	all[0].stop()
-	if start(all[0]); before == "" || proposal() != before {
+	start(all[0])
+	if before == "" || proposal() != before {
 		t.Errorf("%x became %x", before, proposal())
 	}
 	all[0].stop()
 	copied := t.TempDir()
 	must.Succeed(t, os.CopyFS(copied, os.DirFS(all[0].cfg.Dir)))
 	all[0].cfg.Dir = copied
-	if start(all[0]); proposal() == before {
+	start(all[0])
+	if proposal() == before {
 		t.Error("a copy, which may be old, has kept the proposal")
 	}
 	start(all[1])
-	if all[0].write("green"); proposal() != "" {
+	all[0].write("green")
+	if proposal() != "" {
 		t.Error("the server could pass for a new one after a loss")
 	}
 }

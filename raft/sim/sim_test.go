@@ -69,7 +69,8 @@ func TestDiskLossWhileMembersChange(t *testing.T) {
 		set.DamageEvery, set.Listed, set.AssumeRollback = 40*time.Millisecond, seed%3 > 0, seed%3 > 1
 		r, err := Run(set, nil)
 		must.Succeed(t, err)
-		if sum.Add(&r.Stats); r.Broken != nil {
+		sum.Add(&r.Stats)
+		if r.Broken != nil {
 			report(t, set, r.Broken)
 			return
 		}

@@ -26,7 +26,8 @@ func (w *World) selectMessages(a args) []flight {
 			!slices.Contains(ids, raft.ID(f.number)) {
 			continue
 		}
-		if chosen = append(chosen, f); first {
+		chosen = append(chosen, f)
+		if first {
 			break
 		}
 	}

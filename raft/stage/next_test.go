@@ -42,9 +42,11 @@ func TestPrimaryButtonLeadsThroughEveryLesson(t *testing.T) {
 				if s.broken == nil && s.attempt.waitReason() == "" && (next.label == "" || random.IntN(2) == 0) {
 					wait := 1 + random.IntN([]int{5, 50, 1000}[seed%3])
 					call("play", s.at, (time.Duration(wait) * time.Millisecond).String())
-				} else if pressed = append(pressed, next.label); next.commands == startOver {
+				} else if next.commands == startOver {
+					pressed = append(pressed, next.label)
 					call("run", s.attempt.begin, "play 0s")
 				} else {
+					pressed = append(pressed, next.label)
 					for command := range strings.SplitSeq(next.commands, "\n") {
 						call("run", s.at, command)
 					}
@@ -52,7 +54,8 @@ func TestPrimaryButtonLeadsThroughEveryLesson(t *testing.T) {
 			}
 			presses, pauses := 0, 0
 			for _, g := range l.goals {
-				if presses += len(g.moves); g.again {
+				presses += len(g.moves)
+				if g.again {
 					presses++
 				}
 				if g.pause != "" {

@@ -130,7 +130,8 @@ func parse(line string) (args, error) {
 		name, value, valued := strings.Cut(word, "=")
 		switch {
 		case a.name == "":
-			if a.name = word; word == "flaw" { // the deprecated name, which older links and scripts use
+			a.name = word
+			if word == "flaw" { // the deprecated name, which older links and scripts use
 				a.name = "bug"
 			}
 		case valued && a.name != "propose" && a.name != "ask": // propose and ask take any text, even with a =

@@ -161,7 +161,8 @@ func (w *World) printLog(a args) {
 			if i > 0 && e.Index-1 != h.seen.CommitIndex {
 				s += ","
 			}
-			if s += " " + entryText(e); e.Index == h.seen.CommitIndex {
+			s += " " + entryText(e)
+			if e.Index == h.seen.CommitIndex {
 				s += " ||"
 			}
 		}

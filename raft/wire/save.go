@@ -119,7 +119,8 @@ func replay(st *raft.Stored, record []byte) error {
 		s.Entries = all[old:]
 		r.entries(s.Entries, first-1, 0, math.MaxInt32)
 	}
-	if r.end(); r.err == nil && version != saveVersion(&s) {
+	r.end()
+	if r.err == nil && version != saveVersion(&s) {
 		r.fail("version", ErrMalformed, "version %d does not fit the entries", version)
 	}
 	if r.err != nil {

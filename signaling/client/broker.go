@@ -263,9 +263,12 @@ func (s *brokerSocket) handleMessage(m signaling.Message) error {
 		s.removePeer(from)
 		return nil
 	}
-	if _, known := s.peers[from]; !known && len(s.peers) >= signaling.MaxPeersPerRoom {
+	_, known := s.peers[from]
+	if !known && len(s.peers) >= signaling.MaxPeersPerRoom {
 		return nil
-	} else if s.peers[from] = time.Now(); !known && s.welcomed {
+	}
+	s.peers[from] = time.Now()
+	if !known && s.welcomed {
 		s.deliver(signaling.Message{Type: signaling.TypeJoined, Peer: &from})
 	}
 	switch m.Type {

@@ -75,7 +75,8 @@ func (b *broker) serve(ws *websocket.Conn) {
 			if err != nil {
 				return
 			}
-			if stream = rest; first == 0 {
+			stream = rest
+			if first == 0 {
 				break
 			}
 			b.mu.Lock()
@@ -241,7 +242,8 @@ func TestManyPacketsInOneMessage(t *testing.T) {
 	defer s.close()
 	var stream []byte
 	for piece := range s.messages() {
-		if stream = append(stream, piece...); len(piece) > maxPacket {
+		stream = append(stream, piece...)
+		if len(piece) > maxPacket {
 			t.Fatalf("a piece of %d bytes", len(piece))
 		}
 	}

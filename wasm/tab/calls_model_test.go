@@ -134,7 +134,8 @@ func failingCalls(t *testing.T, w *world, code string) {
 		}
 		for i := len(calls) - writeKinds; i < len(calls); i++ {
 			r, again := w.awaitReply(calls[i].reply), make(chan reply, 1)
-			if again <- r; r.err != nil {
+			again <- r
+			if r.err != nil {
 				codes = append(codes, r.err.Code)
 			}
 			calls[i].reply = again

@@ -146,7 +146,8 @@ func (inc *incarnation) compareHistories() {
 			return verdict == lineage.Prevail || verdict == lineage.Join && len(r.servers) > 0
 		})
 	}
-	if inc.setConflicts(rivals); st.Role == raft.Leader && st.TermCommitted {
+	inc.setConflicts(rivals)
+	if st.Role == raft.Leader && st.TermCommitted {
 		inc.recordConflicts(text, stored, rivals)
 	}
 	if stored.WithoutHost && inc.s.createdRoom() && st.Leader != raft.None {

@@ -63,13 +63,15 @@ func TestGuestIsWithoutHostUntilTheyMeet(t *testing.T) {
 		withDeviceRoom(t, quorums[i/2], 2, func(t *testing.T, p *deviceRoom) {
 			host, guest, writer := p.devices[0], p.devices[1], p.devices[i%2]
 			check := func(d *device, when string, want bool) {
-				if time.Sleep(departureGap); d.state().WithoutHost != want {
+				time.Sleep(departureGap)
+				if d.state().WithoutHost != want {
 					t.Errorf("%s, writer %v, %s: want %v on device %v", p.quorum, writer.id, when, want, d.id)
 				}
 			}
 			p.meetOnce()
 			for _, d := range []*device{host, guest, guest} {
-				if d.continueAlone(); d == writer {
+				d.continueAlone()
+				if d == writer {
 					d.write()
 				}
 				check(d, "alone", d == guest)
@@ -110,12 +112,14 @@ func TestChoiceCoversOnlyWhatWasKnown(t *testing.T) {
 			if c := s.State().Conflicts[0]; c.Online || s.Choose(c.ID) == nil || s.ForceNewCluster(raft.None) == nil {
 				t.Fatal("an absent history can be chosen, or found() discards it")
 			}
-			if time.Sleep(time.Second); s.State().Problem != view.TwoClusters || s.State().Kept == nil {
+			time.Sleep(time.Second)
+			if s.State().Problem != view.TwoClusters || s.State().Kept == nil {
 				t.Errorf("the problem is %q and the archives are %#v", s.State().Problem, s.State().Kept)
 			}
 			must.Succeed(t, s.Choose(raft.None))
 			host.close()
-			if guest.open(); later == 1 {
+			guest.open()
+			if later == 1 {
 				guest.write()
 			}
 			if got := p.reunite(); got != 1+later {

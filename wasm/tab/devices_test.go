@@ -211,7 +211,8 @@ func (p *deviceRoom) connect() {
 
 // rejoin reconnects the device, and opens a tab if it has none.
 func (d *device) rejoin() {
-	if d.moveTo(0); len(d.servers()) == 0 {
+	d.moveTo(0)
+	if len(d.servers()) == 0 {
 		d.open()
 	}
 }
@@ -256,7 +257,8 @@ func (d *device) keepWriting(pause time.Duration) (stop func() time.Duration) {
 				return
 			case <-time.After(pause):
 			}
-			if failed += time.Since(began); ok {
+			failed += time.Since(began)
+			if ok {
 				failed = 0
 			}
 		}

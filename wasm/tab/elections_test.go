@@ -46,7 +46,8 @@ func TestAllServersDescribeTheElection(t *testing.T) {
 				report.Election = nil
 				f.Run.Reports[leader.id] = report
 				got := *f.State().Election
-				if got.DurationMs = e.DurationMs; !reflect.DeepEqual(&got, e) {
+				got.DurationMs = e.DurationMs
+				if !reflect.DeepEqual(&got, e) {
 					t.Errorf("without the leader's record the voter reports %+v, want %+v", got, e)
 				}
 			})

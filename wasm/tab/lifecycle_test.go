@@ -428,21 +428,24 @@ func TestLifecycleEventsInAnyOrder(t *testing.T) {
 				next := random.IntN(len(events))
 				events[next]()
 				time.Sleep(time.Duration(random.IntN(3000)) * time.Millisecond)
-				if check(); next == 0 && s.State().Role != "stopped" {
+				check()
+				if next == 0 && s.State().Role != "stopped" {
 					t.Fatalf("seed %d: it is %s after a crash", seed, s.State().Role)
 				}
 			}
 			home.failBegin(nil)
 			waits := classify(s.Err()).event == pause
 			time.Sleep(10 * retryPause)
-			if check(); waits && s.Err() != nil {
+			check()
+			if waits && s.Err() != nil {
 				t.Errorf("seed %d: it does not come back: %v", seed, s.Err())
 			}
 			s.Restart()
 			final[random.IntN(len(final))]()
 			time.Sleep(10 * retryPause)
 			s.Crash()
-			if check(); s.Restart() == nil || s.State().Problem == "crashed" || s.State().Role != "stopped" {
+			check()
+			if s.Restart() == nil || s.State().Problem == "crashed" || s.State().Role != "stopped" {
 				t.Errorf("seed %d: it comes back after its end: %v", seed, s.Err())
 			}
 		})

@@ -211,7 +211,8 @@ func TestNewServerRestoresThePagesKeys(t *testing.T) {
 				w.awaitReply(updated)
 				check := func(want string) {
 					t.Helper()
-					if time.Sleep(4 * ownerTimeout); fmt.Sprint(tom.Map().Entries()) != want {
+					time.Sleep(4 * ownerTimeout)
+					if fmt.Sprint(tom.Map().Entries()) != want {
 						t.Errorf("the keys are %v, want %s", tom.Map().Entries(), want)
 					}
 				}

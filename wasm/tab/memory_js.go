@@ -17,7 +17,8 @@ import (
 
 // openInMemory starts a new server. Without a fragment it makes a room, and bootstraps its cluster.
 func (p *Page) openInMemory(observer func(view.Event)) (s *Server, room client.Room, err error) {
-	if room = client.RandomRoom(); p.Fragment != "" {
+	room = client.RandomRoom()
+	if p.Fragment != "" {
 		room, err = client.ParseFragment(p.Fragment)
 	}
 	var log *logStore

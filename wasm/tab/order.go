@@ -169,7 +169,8 @@ func (q *commandQueue) startFirst() {
 			q.progressAt = q.inc.s.slowClock.Now()
 		}
 		q.mu.Unlock()
-		if c.done(r, err); othersWait {
+		c.done(r, err)
+		if othersWait {
 			q.drain()
 		}
 	}

@@ -93,7 +93,8 @@ func (q *presence) restore(p *ephemeralKeys) (again bool) {
 		case held.Owner == p.self && 0 < aliveSince && aliveSince <= held.index:
 			q.set(key, nil) // it has not expired, so somebody has written or deleted it
 		default:
-			if again = true; isIdle && q.restoring < maxRestoring {
+			again = true
+			if isIdle && q.restoring < maxRestoring {
 				q.enqueue(p, kv.Write{Key: key, Value: held.Value, Owned: true})
 			}
 		}

@@ -121,7 +121,8 @@ func TestHiddenRoomRarelyWakes(t *testing.T) {
 				count()
 				time.Sleep(time.Minute)
 				perSecond := float64(count()) / time.Minute.Seconds()
-				if t.Logf("%.2f wake-ups per second", perSecond); perSecond > limit {
+				t.Logf("%.2f wake-ups per second", perSecond)
+				if perSecond > limit {
 					t.Errorf("want at most %v", limit)
 				}
 				wantFreshMembers(t, all)
@@ -169,8 +170,11 @@ func TestWakingCostsNoTimeAndNoElection(t *testing.T) {
 				s.SetHidden(false)
 				time.Sleep(time.Second)
 				s.SetHidden(true)
-			} else if s.must([]kv.Command{put("k", "v"), get("k")}[i%3]); time.Since(began) > 4*delay {
-				t.Errorf("a command took %v, with a latency of %v", time.Since(began), delay)
+			} else {
+				s.must([]kv.Command{put("k", "v"), get("k")}[i%3])
+				if time.Since(began) > 4*delay {
+					t.Errorf("a command took %v, with a latency of %v", time.Since(began), delay)
+				}
 			}
 			wantFreshMembers(t, all)
 			time.Sleep(idleAfter)

@@ -145,7 +145,8 @@ func (p *deviceRoom) checkPartition() {
 			}
 		})
 	}
-	if wg.Wait(); len(working) > 1 {
+	wg.Wait()
+	if len(working) > 1 {
 		p.t.Errorf("both sides of the partition %v commit", sides)
 	}
 	for _, d := range p.devices {
@@ -235,7 +236,8 @@ func TestGuestCanWriteAsSoonAsItReturns(t *testing.T) {
 		guest := p.devices[1]
 		guest.close()
 		time.Sleep(2 * p.settings.RemoveAfter())
-		if guest.rejoin(); !guest.write() {
+		guest.rejoin()
+		if !guest.write() {
 			t.Error("its first write failed")
 		}
 		p.settle(p.devices...)
@@ -361,7 +363,8 @@ func TestCopiesOfTheCreatorsProfileAgreeOnAHost(t *testing.T) {
 		time.Sleep(time.Second) // lets the last write reach the learner
 		s := p.devices[0].servers()[0]
 		before := s.State().LastIndex
-		if time.Sleep(10 * time.Second); s.State().LastIndex != before {
+		time.Sleep(10 * time.Second)
+		if s.State().LastIndex != before {
 			t.Errorf("the log of the idle room has grown from %d to %d entries", before, s.State().LastIndex)
 		}
 	})

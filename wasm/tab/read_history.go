@@ -123,7 +123,8 @@ func (inc *incarnation) handleRead(from raft.ID, frame []byte) {
 	end := min(offset+readPart, len(r.snapshot))
 	header := binary.BigEndian.AppendUint32(append([]byte{framePart}, frame[1:]...), uint32(len(r.snapshot)))
 	inc.mesh.Send(from, append(header, r.snapshot[offset:end]...))
-	if r.readers[from] = now; end == len(r.snapshot) {
+	r.readers[from] = now
+	if end == len(r.snapshot) {
 		delete(r.readers, from)
 	}
 }

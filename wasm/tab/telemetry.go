@@ -218,7 +218,8 @@ func (t *telemetry) report() {
 	case d != t.toVoters:
 		t.send(d.frame(), false)
 	}
-	if t.toVoters = d; d != t.toAll {
+	t.toVoters = d
+	if d != t.toAll {
 		t.arm(t.sentAt + t.gap)
 	}
 	if !t.onlyChanges {

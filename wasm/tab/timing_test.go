@@ -94,7 +94,8 @@ func TestReconnectingDoesNotGetSlower(t *testing.T) {
 			w.awaitLeader(without(all, leader)...).must(put("round", fmt.Sprint(round)))
 			began := time.Now()
 			must.Succeed(t, leader.Restart())
-			if w.awaitVoters(all...); time.Since(began) > 2*time.Second {
+			w.awaitVoters(all...)
+			if time.Since(began) > 2*time.Second {
 				t.Errorf("in round %d, reconnecting took %v", round, time.Since(began))
 			}
 		}

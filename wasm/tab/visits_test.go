@@ -91,7 +91,8 @@ func (p *deviceRoom) visit() {
 				time.Sleep(time.Second)
 			}
 		}
-		if time.Sleep(time.Duration(p.intN(1<<p.intN(13))) * time.Millisecond); !isQuiet {
+		time.Sleep(time.Duration(p.intN(1<<p.intN(13))) * time.Millisecond)
+		if !isQuiet {
 			writes.Go(func() { d.write() })
 		}
 	}
@@ -122,7 +123,8 @@ func (p *deviceRoom) reunite() int {
 		for _, d := range p.devices {
 			for _, s := range d.servers() {
 				st := s.State()
-				if states, clusters[st.Cluster] = append(states, st), true; st.OffersFound() {
+				states, clusters[st.Cluster] = append(states, st), true
+				if st.OffersFound() {
 					must.Succeed(p.t, s.ForceNewCluster(raft.None))
 					time.Sleep(3 * time.Second)
 					return false
@@ -166,7 +168,8 @@ func (p *deviceRoom) resolve() int {
 	for _, c := range s.State().Conflicts {
 		ids, stores = append(ids, c.ID), append(stores, p.read(s, c.ID))
 	}
-	if p.checkAcknowledged(stores); histories == 1 {
+	p.checkAcknowledged(stores)
+	if histories == 1 {
 		return histories
 	}
 	for _, other := range stores[1:] {
@@ -177,7 +180,8 @@ func (p *deviceRoom) resolve() int {
 	}
 	i := p.intN(len(ids))
 	must.Succeed(p.t, s.Choose(ids[i]))
-	if time.Sleep(time.Second); p.reunite() != 1 {
+	time.Sleep(time.Second)
+	if p.reunite() != 1 {
 		p.t.Fatal("the conflict has outlasted the choice")
 	}
 	time.Sleep(time.Second)
@@ -247,7 +251,8 @@ func TestDeviceVotesThroughItsVisibleTab(t *testing.T) {
 			hidden.SetHidden(true)
 			host.open()
 			time.Sleep(departureGap)
-			if host.freeze(hidden, 20*time.Second); !p.devices[1].write() {
+			host.freeze(hidden, 20*time.Second)
+			if !p.devices[1].write() {
 				t.Errorf("%s: a frozen hidden tab pauses the room", quorum)
 			}
 		})
@@ -262,14 +267,16 @@ func TestReturningHostShowsItsStateAndNamesTheLastVoter(t *testing.T) {
 		host, guest, last := p.devices[0], p.devices[1], p.devices[2]
 		host.write()
 		host.close()
-		if time.Sleep(departureGap); guest.state().Role == "leader" {
+		time.Sleep(departureGap)
+		if guest.state().Role == "leader" {
 			guest, last = last, guest
 		}
 		voter := last.state().ID
 		last.close()
 		guest.close()
 		s := host.open()
-		if synctest.Wait(); !s.HasState() {
+		synctest.Wait()
+		if !s.HasState() {
 			t.Error("the host shows nothing")
 		}
 		p.checkAcknowledged([]*kv.Map{s.Map()})

@@ -146,7 +146,8 @@ func (f *gradeFlags) run(ctx context.Context, dir string, stdout, stderr io.Writ
 	}
 	done := 0
 	c.options.OnGraded = func(m *grade.Scorecard) {
-		if done++; !progress.tty {
+		done++
+		if !progress.tty {
 			fmt.Fprintf(printable{stderr}, "graded %d of %d: %s\n", done, len(c.submissions), m.Name)
 		}
 	}

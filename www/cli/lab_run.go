@@ -261,7 +261,8 @@ func (t *reporter) text(r suite.Result) string {
 		head, _, long := strings.Cut(w, "\n")
 		kind := strings.TrimLeft(head, "0123456789")
 		seen := t.warnings[kind]
-		if t.warnings[kind] = true; long && !seen {
+		t.warnings[kind] = true
+		if long && !seen {
 			t.later += fmt.Sprintf("Warning, first in %s: %s\n", r.Test, strings.TrimSpace(w))
 		}
 		return seen || long

@@ -76,7 +76,8 @@ func (o *labRunOptions) buildOwn(ctx context.Context, at, temp string, stderr io
 		tests := slices.DeleteFunc(p.Tests(), func(test string) bool {
 			return !slices.Contains(chosen, test) || own.programs[test] != nil
 		})
-		if own.service = p.IsService(); len(tests) == 0 {
+		own.service = p.IsService()
+		if len(tests) == 0 {
 			continue
 		}
 		program := &checkout.Program{Path: toolchain.Executable(temp, "tests"+strconv.Itoa(i)), Dir: temp, Real: o.Real}

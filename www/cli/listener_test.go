@@ -42,7 +42,8 @@ func openListenerAt(t *testing.T, address string, limit int) (l *listener, log *
 // dialFrom connects to the listener from a loopback address.
 func (l *listener) dialFrom(address string) (net.Conn, error) {
 	from, to := net.ParseIP(address), *l.Addr().(*net.TCPAddr)
-	if to.IP = net.IPv6loopback; from.To4() != nil {
+	to.IP = net.IPv6loopback
+	if from.To4() != nil {
 		to.IP = net.IPv4(127, 0, 0, 1)
 	}
 	return (&net.Dialer{LocalAddr: &net.TCPAddr{IP: from}, Timeout: waitTimeout}).Dial("tcp", to.String())

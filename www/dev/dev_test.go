@@ -23,7 +23,8 @@ func TestMakefileForwardsToTargetsWithTheSameFlags(t *testing.T) {
 	}
 	forwarded := []string{"npm-files"} // package.json runs this target
 	for _, match := range regexp.MustCompile(`(?m)^([a-z-]+):.*\n\t\$\(DEV\)`).FindAllStringSubmatch(string(text), -1) {
-		if forwarded = append(forwarded, match[1]); targets[match[1]] == nil {
+		forwarded = append(forwarded, match[1])
+		if targets[match[1]] == nil {
 			t.Errorf("make %s has no target here", match[1])
 		}
 	}
@@ -93,7 +94,8 @@ func TestArtifactsDependOnWhatGoCompilesForThem(t *testing.T) {
 		{tabProgram, "raft/lab/lab.go", false},
 	} {
 		files, err := sh.goSourcesOf(c.artifact)
-		if must.Succeed(t, err); slices.Contains(files, filepath.FromSlash(c.file)) != c.depends {
+		must.Succeed(t, err)
+		if slices.Contains(files, filepath.FromSlash(c.file)) != c.depends {
 			t.Errorf("%s depends on %s: %v", c.artifact.name, c.file, !c.depends)
 		}
 	}
@@ -186,7 +188,8 @@ func TestExperimentIsSetOnlyIfGoHasIt(t *testing.T) {
 	_, rejected := sh.with(experiment).output("go", "list", "errors")
 	for goroot, want := range map[string]bool{sh.goroot: rejected == nil, t.TempDir(): false} {
 		js, err := (&shell{goroot: goroot}).forBrowser()
-		if must.Succeed(t, err); slices.Contains(js.env, experiment) != want {
+		must.Succeed(t, err)
+		if slices.Contains(js.env, experiment) != want {
 			t.Errorf("with the Go in %s, the environment is %v", goroot, js.env)
 		}
 	}

@@ -43,7 +43,7 @@ func lint(sh *shell) error {
 	sh.ctx = ctx
 	var wg sync.WaitGroup
 	for _, steps := range [][]func(*shell) error{
-		{checkFormat, lintNative, lintOtherBuilds, vetOtherSystems}, {lintPages, lintWorkflows},
+		{checkFormat, checkHeaders, lintNative, lintOtherBuilds, vetOtherSystems}, {lintPages, lintWorkflows},
 	} {
 		wg.Go(func() {
 			for _, step := range steps {

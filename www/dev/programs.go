@@ -70,7 +70,8 @@ func compilerStep(step, out string) func(*shell) error {
 	return func(sh *shell) error {
 		compilingTool.Lock()
 		_, err := sh.output("go", "list", "-export", compilerTool) // fills the build cache
-		if compilingTool.Unlock(); err != nil {
+		compilingTool.Unlock()
+		if err != nil {
 			return err
 		}
 		return sh.run("go", "run", compilerTool, step, out)

@@ -117,7 +117,8 @@ func (sh *shell) link(site *artifact, out string, env ...string) error {
 	sh.say("building %s", out)
 	args := []string{"build", "-o", out}
 	git := sh.command("git", "rev-parse", "HEAD")
-	if git.Stdout, git.Stderr = nil, nil; exists(".git") && git.Run() == nil { // a ZIP can lie in another repository
+	git.Stdout, git.Stderr = nil, nil
+	if exists(".git") && git.Run() == nil { // a ZIP can lie in another repository
 		args = append(args, "-buildvcs=true")
 	}
 	return sh.with(env...).run("go", append(args, "./signaling/cmd/tabraft")...)

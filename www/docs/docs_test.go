@@ -40,7 +40,8 @@ func TestDocumentationIsShort(t *testing.T) {
 		total += words
 		t.Logf("%5d %s", words, file)
 	}
-	if t.Logf("%5d in total", total); total > limit {
+	t.Logf("%5d in total", total)
+	if total > limit {
 		t.Errorf("the documentation has %d words, more than %d", total, limit)
 	}
 }

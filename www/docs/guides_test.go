@@ -69,11 +69,13 @@ func TestLabGuide(t *testing.T) {
 func followGuide(t *testing.T, home string, edit func(doctest.Block)) {
 	blocks := slices.DeleteFunc(doctest.All(t), func(b doctest.Block) bool { return b.Test != t.Name() })
 	for i, b := range blocks {
-		if edit(b); b.Language != "sh" {
+		edit(b)
+		if b.Language != "sh" {
 			continue
 		}
 		out, err := inShell(t, home, b.Code)
-		if t.Log(b.Code, out); i+1 < len(blocks) && blocks[i+1].Language == "text" {
+		t.Log(b.Code, out)
+		if i+1 < len(blocks) && blocks[i+1].Language == "text" {
 			err = matchOutput(out, blocks[i+1].Code)
 		}
 		if err != nil {

@@ -258,7 +258,8 @@ func TestTabAddressChanges(t *testing.T) {
 	}
 	for _, tb := range tabs {
 		var same bool
-		if tb.eval("window.e2eSamePage === true", &same); !same {
+		tb.eval("window.e2eSamePage === true", &same)
+		if !same {
 			t.Errorf("%v was reloaded", tb)
 		}
 	}

@@ -92,7 +92,8 @@ func TestInviteLinkOfLocalhostWorksElsewhere(t *testing.T) {
 	var link string
 	host.eval(`[...document.querySelectorAll("tabraft-room button")].find((b) => b.textContent === "Invite").click()`, nil)
 	waitFor(t, "the invite link", spreadTimeout, func() error {
-		if host.eval(`document.querySelector("tabraft-invite dialog[open] output")?.textContent ?? ""`, &link); link == "" {
+		host.eval(`document.querySelector("tabraft-invite dialog[open] output")?.textContent ?? ""`, &link)
+		if link == "" {
 			return fmt.Errorf("the dialog shows no link")
 		}
 		return nil
@@ -132,7 +133,8 @@ func TestInviteLinkOfLocalhostWorksElsewhere(t *testing.T) {
 	guest.eval(`window.e2eOld = true; indexedDB.open("tabraft", 1000); true`, nil)
 	waitText(t, guest, notice, "a newer tabraft has stored its data here", identityTimeout)
 	var old bool
-	if guest.eval(`window.e2eOld === true`, &old); old {
+	guest.eval(`window.e2eOld === true`, &old)
+	if old {
 		t.Error("the page was not loaded again")
 	}
 }

@@ -102,7 +102,8 @@ func TestRecoveryGuideInReact(t *testing.T) {
 	home, away, link := startBrowser(t, browserOptions{}), startBrowser(t, browserOptions{}), ""
 	host, guest := home.open(page+"?course=8"), away.open(page+"?course=8")
 	add(host, "Monday")
-	if host.eval("location.href", &link); !strings.Contains(link, "?course=8#room=") {
+	host.eval("location.href", &link)
+	if !strings.Contains(link, "?course=8#room=") {
 		t.Fatalf("the host's address is %s", link)
 	}
 	sees(guest, "List: empty")

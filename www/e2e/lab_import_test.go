@@ -34,7 +34,8 @@ func TestLabHandlesCommonEditingHabits(t *testing.T) {
 	tb.labPress(".problems", "Replace with ASCII")
 	var problems string
 	const build = `lab.build().then((problems) => problems.map(({ message }) => message).join())`
-	if must.Succeed(t, tb.evalWithin(labBuildTimeout, build, &problems)); problems != "" {
+	must.Succeed(t, tb.evalWithin(labBuildTimeout, build, &problems))
+	if problems != "" {
 		t.Errorf("the fixed code has the problems %s", problems)
 	}
 
@@ -63,7 +64,8 @@ func TestLabHandlesCommonEditingHabits(t *testing.T) {
 	waitTrue(t, tb, "the service to stay beside the new Raft", loadTimeout, hasService)
 	tb.labPress(".notice-line", "Remove them")
 	waitTrue(t, tb, "the service to be removed", loadTimeout, "!"+hasService)
-	if must.Succeed(t, tb.evalWithin(labBuildTimeout, build, &problems)); problems != "" {
+	must.Succeed(t, tb.evalWithin(labBuildTimeout, build, &problems))
+	if problems != "" {
 		t.Errorf("the course's raft.go has the problems %s", problems)
 	}
 }

@@ -319,7 +319,8 @@ func TestTwoBrowsersClaimTheSameLabSeat(t *testing.T) {
 		return err
 	})
 	var how string
-	if second.eval(`performance.getEntriesByType("navigation")[0].type`, &how); how != "reload" {
+	second.eval(`performance.getEntriesByType("navigation")[0].type`, &how)
+	if how != "reload" {
 		t.Error("the second tab saw that the seat was taken")
 	}
 }
@@ -341,7 +342,8 @@ func TestLabRoomOfFiveInTwoBrowsers(t *testing.T) {
 	var link string
 	waitFor(t, "a room of five", labBuildTimeout, func() error {
 		state, err := first.labState()
-		if link = state.Link; err == nil && len(state.Seats) != 5 {
+		link = state.Link
+		if err == nil && len(state.Seats) != 5 {
 			err = fmt.Errorf("it has %d seats", len(state.Seats))
 		}
 		return err

@@ -141,7 +141,8 @@ func TestLabInTwoTabs(t *testing.T) {
 		one = one.discard(`(await ` + storedWork + `).files[0].editor.selection.ranges[0].head > 0`)
 		one.waitLab()
 		var is string
-		if one.eval(place, &is); is != was {
+		one.eval(place, &is)
+		if is != was {
 			t.Errorf("it was %s, and is %s", was, is)
 		}
 	})

@@ -63,7 +63,8 @@ func TestReplacingTheRaftKeepsTheServices(t *testing.T) {
 		replace()
 		waitTrue(t, tb, "the new Raft", loadTimeout, `!lab.save().includes("-- old.go --")`)
 		var kept int
-		if tb.eval(`lab.save().split("// my work").length - 1`, &kept); kept != 2 {
+		tb.eval(`lab.save().split("// my work").length - 1`, &kept)
+		if kept != 2 {
 			t.Fatalf("replacement %d has kept %d of 2 services", i, kept)
 		}
 		waitText(t, tb, ".notice-line", "kvraft/ and shardkv1/ were kept", loadTimeout)

@@ -36,7 +36,8 @@ func TestFirstGapInThePage(t *testing.T) {
 	tb.press("args.Term == rf.currentTerm && rf.votedFor == nobody // h")
 	tb.pressCtrlEnter()
 	var hall bool
-	if tb.eval(`document.documentElement.hasAttribute("data-hall")`, &hall); hall {
+	tb.eval(`document.documentElement.hasAttribute("data-hall")`, &hall)
+	if hall {
 		t.Error("the letter h in the code has switched to the view for a hall")
 	}
 	if r := tb.waitLabTest("InitialElection2A"); r.State != "passed" {

@@ -250,7 +250,8 @@ func TestReloadKeepsTheScenario(t *testing.T) {
 		tb.eval("(async () => {"+script+"; await stage.step(0); return "+shown+"})()", &was)
 		tb.reload()
 		waitTrue(t, tb, "the page", stageTimeout, ready)
-		if tb.eval(shown, &is); is != was {
+		tb.eval(shown, &is)
+		if is != was {
 			t.Errorf("after %s it was\n%.500s\nand is\n%.500s", script, was, is)
 		}
 	}

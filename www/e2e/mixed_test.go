@@ -259,7 +259,8 @@ func TestMixedClusterUnderFaults(t *testing.T) {
 	}
 	restart := func(who ...int) {
 		for _, i := range who {
-			if m.restart(i); i != isNative {
+			m.restart(i)
+			if i != isNative {
 				l.use(m.tabs[i].(user), 2)
 			}
 		}

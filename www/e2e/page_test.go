@@ -164,7 +164,8 @@ func textIsNotHTML(t *testing.T, r *room, tb *tab) {
 	tb.click(showMap)
 	waitText(t, tb, theMap, markup, spreadTimeout)
 	var harmed bool
-	if tb.eval(`window.injected !== undefined || document.querySelector("img[src=x]") !== null`, &harmed); harmed {
+	tb.eval(`window.injected !== undefined || document.querySelector("img[src=x]") !== null`, &harmed)
+	if harmed {
 		t.Error("the page took text for HTML")
 	}
 }

@@ -14,7 +14,8 @@ func leaderIsolated[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 	c.put(old, "before", "yes")
 	term := old.state().Term
 	var problem string
-	if old.eval("tabraft.isolate(true).then(() => tabraft.state().problem)", &problem); problem != "isolated" {
+	old.eval("tabraft.isolate(true).then(() => tabraft.state().problem)", &problem)
+	if problem != "isolated" {
 		t.Errorf("when isolate() is answered, the state has the problem %q", problem)
 	}
 	others := except(tabs, old)

@@ -115,7 +115,8 @@ func TestRoomsGuide(t *testing.T) {
 func wantRejection(t *testing.T, tb *tab, promise, code string) {
 	t.Helper()
 	var got string
-	if tb.eval(promise+`.then(() => "no error", (error) => error.code)`, &got); got != code {
+	tb.eval(promise+`.then(() => "no error", (error) => error.code)`, &got)
+	if got != code {
 		t.Errorf("%s: %s, want %s", promise, got, code)
 	}
 }

@@ -74,7 +74,8 @@ func TestReleasedLab(t *testing.T) {
 	tb := b.openLab(s.url)
 	for _, f := range kept.Files {
 		var text string
-		if tb.eval(fmt.Sprintf("lab.files().find(({ name }) => name === %q)?.text", f.Name), &text); text != f.Text {
+		tb.eval(fmt.Sprintf("lab.files().find(({ name }) => name === %q)?.text", f.Name), &text)
+		if text != f.Text {
 			t.Errorf("%s is\n%s", f.Name, text)
 		}
 	}

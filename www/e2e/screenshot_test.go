@@ -110,7 +110,8 @@ func (tb *tab) capture() *image.RGBA {
 
 // saveImage writes an image to a path relative to www. It fails the test if the image has more than limit bytes.
 func saveImage(t testing.TB, file string, data []byte, limit int) {
-	if t.Logf("www/%s: %d bytes", file, len(data)); len(data) > limit {
+	t.Logf("www/%s: %d bytes", file, len(data))
+	if len(data) > limit {
 		t.Fatalf("the limit is %d bytes", limit)
 	}
 	file = filepath.Join("..", file)

@@ -22,7 +22,8 @@ func TestWithoutWebRTC(t *testing.T) {
 	leader.front()
 	waitText(t, leader, notice, "For others to join, allow WebRTC", spreadTimeout)
 	var mood string
-	if leader.eval(`document.querySelector("tabraft-banner").dataset.mood`, &mood); mood != "note" {
+	leader.eval(`document.querySelector("tabraft-banner").dataset.mood`, &mood)
+	if mood != "note" {
 		t.Errorf("the page's mood is %s", mood)
 	}
 	guest := startBrowser(t, browserOptions{}).openWith(leader.state().Room.Link, openOptions{inject: withoutWebRTC})

@@ -54,7 +54,8 @@ func report(w io.Writer, results []result, took time.Duration) error {
 		if r.stage == "" || r.err != nil {
 			continue
 		}
-		if noticed++; count[r.stage] == 0 {
+		noticed++
+		if count[r.stage] == 0 {
 			order = append(order, r.stage)
 		}
 		count[r.stage]++

@@ -92,7 +92,7 @@ var scriptedMutants = []script{
 		{"commits beyond the log are adopted", history, "if c.Index <= commitIndex {", "if true {"},
 	}},
 	{"internal/recovery.TestSnapshotReplacesTheRecordedCommits", []patch{
-		{"commits outlast their log", history, "h.Commits = nil; ", ""},
+		{"commits outlast their log", history, "h.Commits = nil\n", ""},
 		{"a snapshot brings no commits", history, "h.Adopt(leader, index)", ""},
 	}},
 	{"internal/recovery.TestRecoveryAwaitsRemovedServersThatCouldBeAQuorum", []patch{
@@ -176,7 +176,7 @@ var scriptedMutants = []script{
 	}},
 	{"node.TestReplacedLeaderStepsDownAtOnce", []patch{
 		{"a replaced leader stays", nodeRivals, "n.core.Abstain(now, 0)", ""},
-		{"a successor is not stored", nodeRivals, "r.saveHistory(); ", ""},
+		{"a successor is not stored", nodeRivals, "r.saveHistory()\n", ""},
 	}},
 	{"node.TestHistoryFollowsTheCommittedLog", []patch{
 		{"a restart keeps commits beyond the log", nodeRecovery, "r.history.Trim(core.View().CommitIndex)", ""},

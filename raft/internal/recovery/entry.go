@@ -32,7 +32,8 @@ func (e *Entry) Choose(
 		if !r.hasHistory() || !counts(r) {
 			continue
 		}
-		if all = append(all, r.Cluster); 2*len(slices.DeleteFunc(slices.Clone(others), r.hasVoter)) < len(others) {
+		all = append(all, r.Cluster)
+		if 2*len(slices.DeleteFunc(slices.Clone(others), r.hasVoter)) < len(others) {
 			listed = append(listed, r.Cluster)
 		}
 	}

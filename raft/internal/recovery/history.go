@@ -148,7 +148,8 @@ func (h *History) NoteCommit(core *raft.Core, v *raft.View, random *rand.Rand) {
 		for termAt(core, c.Index-1) == c.Term {
 			c.Index--
 		}
-		if c.Before = termAt(core, c.Index-1); v.TermCommitted && index == v.CommitIndex {
+		c.Before = termAt(core, c.Index-1)
+		if v.TermCommitted && index == v.CommitIndex {
 			c.Nonce = random.Uint32() | 1
 		}
 		h.add(c)
@@ -169,7 +170,8 @@ func (h *History) Adopt(leader *Report, commitIndex uint64) {
 // NoteInstall replaces the commits of this server's log by those of a snapshot that ends at index. leader is the
 // latest report of the snapshot's sender, or nil.
 func (h *History) NoteInstall(leader *Report, index uint64) {
-	if h.Commits = nil; leader != nil {
+	h.Commits = nil
+	if leader != nil {
 		h.Adopt(leader, index)
 	}
 }
@@ -181,7 +183,8 @@ func (h *History) Trim(commitIndex uint64) {
 }
 
 func (h *History) add(c commit) {
-	if h.Commits = insert(h.Commits, c); c.Before != 0 && c.Term >= c.Before+forcedTermGap {
+	h.Commits = insert(h.Commits, c)
+	if c.Before != 0 && c.Term >= c.Before+forcedTermGap {
 		h.Branches = insert(h.Branches, c)
 	}
 }
@@ -191,7 +194,8 @@ func insert(all []commit, c commit) []commit {
 	i, known := slices.BinarySearchFunc(all, c, func(a, b commit) int { return cmp.Compare(a.Term, b.Term) })
 	if known {
 		old := &all[i]
-		if old.Nonce = cmp.Or(old.Nonce, c.Nonce); c.Index < old.Index {
+		old.Nonce = cmp.Or(old.Nonce, c.Nonce)
+		if c.Index < old.Index {
 			old.Index, old.Before = c.Index, c.Before
 		}
 		return all

@@ -90,7 +90,8 @@ func (t *Twins) Screen(
 	undecided := displaces && listed &&
 		(incumbent.Admitted == report.Admitted || min(incumbent.Admitted.Index, report.Admitted.Index) == 0)
 	if replaced || undecided && !from.Dialed || displaces && !undecided && !before(incumbent.Admitted, report.Admitted) {
-		if t.refused = append(t.refused[max(0, len(t.refused)+1-maxTwins):], this); now-this.first < sharedAfter {
+		t.refused = append(t.refused[max(0, len(t.refused)+1-maxTwins):], this)
+		if now-this.first < sharedAfter {
 			return undecided, ErrIDInUse
 		}
 		return undecided, ErrSharedID

@@ -84,7 +84,8 @@ func TestTwoLeadersOfOneTermRecordDifferentCommits(t *testing.T) {
 
 func TestSnapshotReplacesTheRecordedCommits(t *testing.T) {
 	h, leader := History{Commits: []commit{{Term: 2, Index: 2}}}, &Report{Commits: []commit{{Term: 3, Index: 2}}}
-	if h.NoteInstall(leader, 5); !slices.Equal(h.Commits, leader.Commits) {
+	h.NoteInstall(leader, 5)
+	if !slices.Equal(h.Commits, leader.Commits) {
 		t.Errorf("%+v", h.Commits)
 	}
 }
@@ -102,7 +103,8 @@ func TestRecoveryAwaitsRemovedServersThatCouldBeAQuorum(t *testing.T) {
 func TestForgottenVoteIsALoss(t *testing.T) {
 	all, r := Watermarks{}, Report{}
 	all.NoteReply(nil, &raft.Message{Type: raft.RequestVoteReply, From: 1, To: 2, Term: 7})
-	if all.Remind(1, &r); r.ShowsLoss(compacted(t, 7, 100), false) == "" {
+	all.Remind(1, &r)
+	if r.ShowsLoss(compacted(t, 7, 100), false) == "" {
 		t.Error("the server could vote twice")
 	}
 	if (&Report{Log: serving(1, 2)}).ShowsLoss(newCore(t, raft.Stored{}), true) == "" {
@@ -177,11 +179,13 @@ func TestWatermarkShowsARollbackUntilTheServerCatchesUp(t *testing.T) {
 	now, old := compacted(t, 7, 100), compacted(t, 7, 99)
 	all.NoteReport(1, NewReport(now, raft.HardState{Term: 7}))
 	report := NewReport(old, raft.HardState{Term: 7})
-	if all.NoteReport(1, report); showsLoss(now) || !showsLoss(old) {
+	all.NoteReport(1, report)
+	if showsLoss(now) || !showsLoss(old) {
 		t.Errorf("a loss of the present state: %t, of the old one: %t", showsLoss(now), showsLoss(old))
 	}
 	report.Phase, report.Lost = CatchingUp, true
-	if all.NoteReport(1, report); showsLoss(old) {
+	all.NoteReport(1, report)
+	if showsLoss(old) {
 		t.Error("the server would recover again")
 	}
 }
@@ -192,7 +196,8 @@ func TestEveryAcknowledgmentLeavesAWatermark(t *testing.T) {
 		all, reply := Watermarks{}, raft.Message{Type: raft.AppendEntriesReply, From: 1, Term: term, LogIndex: 100}
 		all.NoteReply(compacted(t, 7, 100), &reply)
 		var r Report
-		if all.Remind(1, &r); r.ShowsLoss(newCore(t, raft.Stored{}), true) == "" {
+		all.Remind(1, &r)
+		if r.ShowsLoss(newCore(t, raft.Stored{}), true) == "" {
 			t.Errorf("an empty server does not learn that it acknowledged an entry of term 7 in term %d", term)
 		}
 	}

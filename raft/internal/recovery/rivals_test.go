@@ -54,10 +54,12 @@ func TestSuccessorCountsOnlyWhileItServes(t *testing.T) {
 			r.NoteService(self.Now, time.Hour)
 			rival := Rival{ID: 3, Report: report, HoldsPlace: true}
 			change(&rival)
-			if r.Meet(self, rival); r.Superseded() != (name == "") {
+			r.Meet(self, rival)
+			if r.Superseded() != (name == "") {
 				t.Errorf("%s %s: stops: %t", kind, name, r.Superseded())
 			}
-			if r.Meet(self, Rival{ID: 3, Report: successors(t)[kind], HoldsPlace: true}); r.History.Successor == nil {
+			r.Meet(self, Rival{ID: 3, Report: successors(t)[kind], HoldsPlace: true})
+			if r.History.Successor == nil {
 				t.Errorf("%s %s: it does not count once it serves", kind, name)
 			}
 		}
@@ -67,7 +69,8 @@ func TestSuccessorCountsOnlyWhileItServes(t *testing.T) {
 func TestRestoreReplacesBranchesAfterItsBackup(t *testing.T) {
 	r, self := member(1)
 	r.History.Origin = successors(t)["accepted loss"].Origin
-	if r.Meet(self, Rival{ID: 3, Report: successors(t)["restore"], HoldsPlace: true}); !r.Superseded() {
+	r.Meet(self, Rival{ID: 3, Report: successors(t)["restore"], HoldsPlace: true})
+	if !r.Superseded() {
 		t.Error("it keeps serving")
 	}
 }
@@ -77,11 +80,13 @@ func TestOutvotedServerStopsOnlyUntilItsNextStart(t *testing.T) {
 	drill.Log.Follows = false
 	r, self := member(1)
 	r.Meet(self, Rival{ID: 2, Report: &Report{Cluster: 9}, HoldsPlace: true})
-	if r.Meet(self, Rival{ID: 3, Report: drill, HoldsPlace: true}); r.Superseded() {
+	r.Meet(self, Rival{ID: 3, Report: drill, HoldsPlace: true})
+	if r.Superseded() {
 		t.Error("two different histories count as a quorum")
 	}
 	r.Meet(self, Rival{ID: 3, Report: drill}) // it also dials this server
-	if r.Meet(self, Rival{ID: 2, Report: drill, HoldsPlace: true}); !r.Superseded() || r.History.Successor != nil {
+	r.Meet(self, Rival{ID: 2, Report: drill, HoldsPlace: true})
+	if !r.Superseded() || r.History.Successor != nil {
 		t.Errorf("%+v, %+v", r, r.History)
 	}
 }
@@ -101,7 +106,8 @@ func TestMembersPassOnASuccessor(t *testing.T) {
 	} {
 		r, self := member(1, c.connected)
 		r.History = &c.own
-		if r.Learn(self, c.from, &Report{Cluster: 7, Successor: &Successor{8, c.place}}); r.Superseded() != (name == "") {
+		r.Learn(self, c.from, &Report{Cluster: 7, Successor: &Successor{8, c.place}})
+		if r.Superseded() != (name == "") {
 			t.Errorf("a successor %s: stops: %t", name, r.Superseded())
 		}
 	}
@@ -115,7 +121,8 @@ func TestChoiceToKeepAHistoryLastsAndSpreads(t *testing.T) {
 	other.Meet(two, rival)
 	chosen.Keep()
 	chosen.Meet(one, rival)
-	if other.Learn(two, 1, reportOf(chosen)); chosen.Superseded() || other.Superseded() {
+	other.Learn(two, 1, reportOf(chosen))
+	if chosen.Superseded() || other.Superseded() {
 		t.Errorf("%+v, %+v", chosen.History, other.History)
 	}
 }
@@ -124,7 +131,8 @@ func TestNewMemberLearnsTheAncestryAndTheTimeInService(t *testing.T) {
 	r, self := member(1)
 	report := successors(t)["restore"]
 	report.Serving = time.Minute
-	if r.Learn(self, 2, report); len(r.History.Ancestry) != 1 || r.Serving(self.Now) != time.Minute ||
+	r.Learn(self, 2, report)
+	if len(r.History.Ancestry) != 1 || r.Serving(self.Now) != time.Minute ||
 		r.Serving(self.Now+2*r.Outage) != 0 {
 		t.Errorf("%+v, %+v", r, r.History)
 	}
@@ -145,11 +153,13 @@ func TestServerThatBeganAloneYieldsToItsRunningCluster(t *testing.T) {
 		r.NoteAlone(self.Now-time.Minute, true)
 		rival := Rival{ID: 2, Report: &Report{Cluster: 8, Log: serving(1, 2, 3), Serving: time.Hour}}
 		change(r, &self, rival.Report)
-		if r.Meet(self, rival); (r.History.Successor != nil) != (name == "") {
+		r.Meet(self, rival)
+		if (r.History.Successor != nil) != (name == "") {
 			t.Errorf("a server that %s: %+v", name, r.History)
 		}
 		r.Keep()
-		if r.Meet(self, rival); r.Superseded() {
+		r.Meet(self, rival)
+		if r.Superseded() {
 			t.Errorf("a server that %s cannot be kept", name)
 		}
 	}
@@ -172,7 +182,8 @@ func TestHistoryHasNoCommitBeyondTheLog(t *testing.T) {
 	if len(h.Commits) != 2 {
 		t.Errorf("adopted: %+v", h.Commits)
 	}
-	if h.Trim(4); len(h.Commits) != 1 {
+	h.Trim(4)
+	if len(h.Commits) != 1 {
 		t.Errorf("after a restart: %+v", h.Commits)
 	}
 }

@@ -173,7 +173,8 @@ func (n *Network) hold(endname any, yes bool, which func(e *netEnd) *gate) {
 		return
 	}
 	g := which(e)
-	if g.closed = yes; !yes {
+	g.closed = yes
+	if !yes {
 		for i, released := range slices.Backward(g.waiting) {
 			released <- time.Duration(len(g.waiting)-1-i) * heldGap
 		}

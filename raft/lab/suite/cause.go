@@ -65,7 +65,8 @@ func (f *Failure) ExplainBy(found *Failure) {
 	case found.Finding == nil:
 	case f.Finding != nil && f.Finding.Rule == found.Finding.Rule,
 		f.Kind == rules.TooMuchWork: // the test was cut short, so the finding is all that is known
-		if f.Finding, f.Diagnosis = found.Finding, found.Diagnosis; f.Stacks == "" { // a panic keeps its lines
+		f.Finding, f.Diagnosis = found.Finding, found.Diagnosis
+		if f.Stacks == "" { // a panic keeps its lines
 			f.Code, f.Trace, f.Timeline = found.Code, found.Trace, found.Timeline
 		}
 	default:
@@ -77,7 +78,8 @@ func (f *Failure) ExplainBy(found *Failure) {
 }
 
 func (f *Failure) listSeparately(finding rules.Finding) {
-	if finding.Unrelated = true; !f.Names(finding.Rule) {
+	finding.Unrelated = true
+	if !f.Names(finding.Rule) {
 		f.Also = append(f.Also, finding)
 	}
 }
@@ -99,8 +101,10 @@ func (f *Failure) ExplainByService(why *rules.Finding) bool {
 	if why != nil && why.Label != "" && f.Diagnosis == why {
 		f.Diagnosis = observation(why.Label, why)
 	}
-	if f.Finding = why; old != nil {
-		if f.Code = nil; old.Certain {
+	f.Finding = why
+	if old != nil {
+		f.Code = nil
+		if old.Certain {
 			f.listSeparately(*old)
 		}
 	}

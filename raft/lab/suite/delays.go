@@ -143,7 +143,8 @@ func drawDelay(pc uintptr, function string, odds uint64) time.Duration {
 	slot := &studentCallCache[(pc^pc>>16)%uintptr(len(studentCallCache))]
 	known := *slot
 	if known&^1 != pc<<1 {
-		if known = pc << 1; rules.IsStudentCall(pc, function) {
+		known = pc << 1
+		if rules.IsStudentCall(pc, function) {
 			known |= 1
 		}
 		*slot = known

@@ -63,7 +63,8 @@ func (g External) Elapsed() time.Duration { return g.l.roughElapsed() }
 // lock's likely holder.
 func (g External) Hangs(message string) *Failure {
 	f, s := &Failure{Kind: rules.Timeout, Message: message}, g.l.stacks()
-	if f.Message += f.addLock(s); f.Finding == nil {
+	f.Message += f.addLock(s)
+	if f.Finding == nil {
 		// A service's goroutines also carry the label "tester", so omit those that the student's code started.
 		f.Stacks = s.ofServer("tester").text(func(g goroutine) bool {
 			return !slices.ContainsFunc(g.studentFrames(), func(f frame) bool { return f.creator })

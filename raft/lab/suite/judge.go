@@ -35,7 +35,8 @@ func Judge(first Result, rerun func(Mode) (Result, error)) (r Result, err error)
 		if r, err = rerun(CourseOnly); err != nil {
 			return first, err
 		}
-		if r.Course = r.Verdict; r.Verdict == Passed {
+		r.Course = r.Verdict
+		if r.Verdict == Passed {
 			r.Beyond = first.Failure
 		} else if r.Verdict == Failed && first.Failure.Kind == rules.RuleBroken {
 			r.Failure.ExplainBy(first.Failure)

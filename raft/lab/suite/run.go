@@ -139,7 +139,8 @@ func (l *Base) close() {
 		time.Sleep(tick)
 		l.ticks.Add(1)
 	}
-	if close(l.stop); l.meter.Excess() == "" {
+	close(l.stop)
+	if l.meter.Excess() == "" {
 		time.Sleep(tick)
 	}
 	// Virtual time ends with this function. A goroutine that the runtime has put to sleep for a busy wait must not be

@@ -20,7 +20,8 @@ func (l *lab) receive(s *server, lf *incarnation, applyCh chan raftapi.ApplyMsg)
 	for {
 		select {
 		case m, ok := <-applyCh:
-			if l.meter.Add(Applies, 1); !ok || l.meter.Excess() != "" {
+			l.meter.Add(Applies, 1)
+			if !ok || l.meter.Excess() != "" {
 				return
 			}
 			time.Sleep(time.Duration(l.workTime.Load()))

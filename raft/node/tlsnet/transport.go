@@ -224,7 +224,8 @@ func (t *Transport) keepConnected(id raft.ID, address string) {
 		if first { // soon enough to hear of a successor before the first election
 			wait /= 8
 		}
-		if t.pause(wait); t.ctx.Err() != nil || cmp.Or(t.link(id), old) != old {
+		t.pause(wait)
+		if t.ctx.Err() != nil || cmp.Or(t.link(id), old) != old {
 			continue
 		}
 		l, err := t.connectTo(id, address)
@@ -278,10 +279,12 @@ func (t *Transport) handshake(raw net.Conn, to raft.ID) (_ *link, err error) {
 		return nil, errors.New("another server has this one's id")
 	}
 	l := newLink(is.from, t.cfg.ID, conn, raw)
-	if l.hello = is.report; to == raft.None {
+	l.hello = is.report
+	if to == raft.None {
 		l.dialer = is.from
 	}
-	if l.displaces, err = t.screen(l, is.report, false); to == raft.None {
+	l.displaces, err = t.screen(l, is.report, false)
+	if to == raft.None {
 		err = cmp.Or(err, t.hello(conn, is.from)) // a peer that is refused learns the reason from this report
 	}
 	if old := t.link(l.peer); old != nil && l.displaces && err != nil {

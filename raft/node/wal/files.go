@@ -73,7 +73,8 @@ func (s *Files) Load(f func(record []byte) error) error {
 			return err
 		}
 		s.size, err = replay(log, &s.header, headerSize+s.skipped, size, f)
-		if s.intact = s.size; err != nil {
+		s.intact = s.size
+		if err != nil {
 			return err
 		}
 		if s.size == size {

@@ -300,7 +300,8 @@ func (l *Log) write() {
 			record = nil
 		}
 		l.mu.Lock()
-		if l.replacing = false; err != nil {
+		l.replacing = false
+		if err != nil {
 			l.fail(err)
 			err = l.err
 		}

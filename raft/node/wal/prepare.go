@@ -60,7 +60,8 @@ func (l *Log) Prepare(snapshot *raft.Snapshot, entries []raft.Entry) error {
 	err := store.stage(wire.AppendSave(record, &save), snapshot != nil)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if p.last = save.HardState.Commit; err != nil {
+	p.last = save.HardState.Commit
+	if err != nil {
 		l.prepared = nil
 	}
 	return err
@@ -70,7 +71,8 @@ func (l *Log) Prepare(snapshot *raft.Snapshot, entries []raft.Entry) error {
 // staged records. The caller holds l.mu.
 func (l *Log) unpreparedPart(s *raft.Save) (rest *raft.Save, staged bool) {
 	p := l.prepared
-	if l.prepared = nil; p == nil || p.snapshot.Index != s.Snapshot.Index ||
+	l.prepared = nil
+	if p == nil || p.snapshot.Index != s.Snapshot.Index ||
 		!bytes.Equal(p.snapshot.Data, s.Snapshot.Data) || p.last-p.snapshot.Index > uint64(len(s.Entries)) {
 		return s, false
 	}
@@ -82,7 +84,8 @@ func (s *Files) spare() File { return s.files[1-s.at] }
 
 // clearSpare empties the spare file, unless it is already empty. The caller holds s.spareMu.
 func (s *Files) clearSpare() error {
-	if s.staged = nil; !s.spareUsed {
+	s.staged = nil
+	if !s.spareUsed {
 		return nil
 	}
 	err := emptyFile(s.spare())

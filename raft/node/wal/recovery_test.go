@@ -178,7 +178,8 @@ func TestDirNoticesACopyOverItsFilesByTheSeal(t *testing.T) {
 	path := t.TempDir()
 	fillDir(t, path)
 	dir := openDir(t, path)
-	if must.Succeed(t, dir.Close()); len(dir.identity.fingerprints) < 3 {
+	must.Succeed(t, dir.Close())
+	if len(dir.identity.fingerprints) < 3 {
 		t.Skip("this system or file system does not preallocate")
 	}
 	overwrite(t, path, imageOf(t, path))

@@ -52,7 +52,8 @@ func TestPaddingIsNotDamage(t *testing.T) {
 	const rest = reserveBytes - RecordHeader
 	for _, last := range []int{1, 2, 3, 4, 5, 6, 7, 8, rest - 8, rest - 7, rest - 1, rest, rest + 1} {
 		d := open()
-		if add(d, 100); size() != d.size+reserveBytes {
+		add(d, 100)
+		if size() != d.size+reserveBytes {
 			t.Fatalf("the file has %d bytes, the log %d", size(), d.size)
 		}
 		add(d, last)
@@ -61,7 +62,8 @@ func TestPaddingIsNotDamage(t *testing.T) {
 	}
 	d := open()
 	add(d, 100)
-	if must.Succeed(t, d.Close()); size() != d.size {
+	must.Succeed(t, d.Close())
+	if size() != d.size {
 		t.Errorf("after Close the file has %d bytes, the log %d", size(), d.size)
 	}
 	must.Succeed(t, open().Close())

@@ -232,7 +232,8 @@ func TestLeadersSnapshotReplacesEntriesThatAreBeingRead(t *testing.T) {
 		must.Succeed(t, err)
 		port.Attach(leader)
 		t.Cleanup(func() { port.Detach(true); leader.Stop() })
-		if time.Sleep(5 * time.Second); n.Err() != nil || machine.applied.Load() != 998 {
+		time.Sleep(5 * time.Second)
+		if n.Err() != nil || machine.applied.Load() != 998 {
 			t.Errorf("it has applied %d commands: %v", machine.applied.Load(), n.Err())
 		}
 	})
@@ -248,7 +249,8 @@ func TestDamageToEvictedEntriesStopsTheServer(t *testing.T) {
 		must.Succeed(t, err)
 		_, err = f.WriteAt([]byte("damage"), longLogBytes/2)
 		must.Succeed(t, errors.Join(err, f.Close()))
-		if time.Sleep(time.Minute); !errors.Is(n.Err(), ErrCorrupt) {
+		time.Sleep(time.Minute)
+		if !errors.Is(n.Err(), ErrCorrupt) {
 			t.Errorf("the server's error is %v", n.Err())
 		}
 	})

@@ -69,7 +69,8 @@ func addJSONFields(lines map[string]bool, output, parent string, object reflect.
 		name = cmp.Or(name, field.Name)
 		kind, element := jsonKind(field.Type)
 		if line := fmt.Sprintf("json %s: %s.%s %s", output, parent, name, kind); !lines[line] {
-			if lines[line] = true; element != nil {
+			lines[line] = true
+			if element != nil {
 				addJSONFields(lines, output, name, element)
 			}
 		}

@@ -36,7 +36,8 @@ type answer struct {
 // second, and encoding/json took 5% of a busy leader's time.
 func (b batch) appendTo(text []byte) []byte {
 	answers := b.Answers
-	if b.Answers = nil; answers == nil {
+	b.Answers = nil
+	if answers == nil {
 		return appendJSON(text, b)
 	}
 	if b.Events == nil && b.State == nil && b.Map == nil {

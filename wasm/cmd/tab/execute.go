@@ -53,7 +53,8 @@ func parseStringArray(list string) (texts []string, err error) {
 
 func (p *page) execute(id uint64, name string, texts []string) {
 	if command, ok := commands[name]; ok {
-		if command.Key, command.Value, command.Old = texts[0], texts[1], texts[2]; command.Op == kv.Update {
+		command.Key, command.Value, command.Old = texts[0], texts[1], texts[2]
+		if command.Op == kv.Update {
 			var err error
 			if command, err = readUpdate(texts[0]); err != nil {
 				p.answerCall(id, nil, err)

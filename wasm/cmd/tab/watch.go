@@ -127,11 +127,13 @@ func (ws *watches) next(values *kv.Map) *changes {
 		for ; len(c.rest) > 0 && bytes < partBytes; c.rest = c.rest[1:] {
 			e := c.rest[0]
 			sent.Values[e.key] = e.value
-			if bytes += len(e.key); e.value != nil {
+			bytes += len(e.key)
+			if e.value != nil {
 				bytes += len(*e.value)
 			}
 		}
-		if part.Of = append(part.Of, sent); len(c.rest) == 0 {
+		part.Of = append(part.Of, sent)
+		if len(c.rest) == 0 {
 			*c, ws.unsent = change{}, ws.unsent[1:]
 		}
 	}

@@ -367,7 +367,8 @@ func TestDeleteRoom(t *testing.T) {
 		ok(t, err)
 		return len(own) + len(archived)
 	}
-	if want(t, d.DeleteRoom("r"), ErrTaken); count("r") != 2 {
+	want(t, d.DeleteRoom("r"), ErrTaken)
+	if count("r") != 2 {
 		t.Error("a room that is open has lost a server")
 	}
 	store.Close()

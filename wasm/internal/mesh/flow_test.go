@@ -5,7 +5,8 @@ import "testing"
 // fill sends until the window is full. It returns the value to pass to onAck for each acknowledgment that it requested.
 func fill(w *sendWindow) (acks []uint64) {
 	for !w.full() {
-		if w.onSend(1 << 10); w.needsAck() {
+		w.onSend(1 << 10)
+		if w.needsAck() {
 			acks = append(acks, w.requestAck())
 		}
 	}
@@ -19,7 +20,8 @@ func TestAcknowledgmentReopensTheWindow(t *testing.T) {
 		t.Fatalf("%+v, acknowledgments %v", w, acks)
 	}
 	w.onAck(acks[0], false)
-	if fill(&w); w.sent != minWindow+ackInterval {
+	fill(&w)
+	if w.sent != minWindow+ackInterval {
 		t.Errorf("%d bytes were sent", w.sent)
 	}
 }
@@ -44,7 +46,8 @@ func TestPacingSpreadsAWindowOverHalfARoundTrip(t *testing.T) {
 	now := t0
 	for !w.full() {
 		w.onSend(ackInterval)
-		if w.pace(now, 200*ms); w.canSend(now) {
+		w.pace(now, 200*ms)
+		if w.canSend(now) {
 			t.Fatal("sending is not paused")
 		}
 		now = w.pausedUntil

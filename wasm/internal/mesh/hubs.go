@@ -59,7 +59,8 @@ func (m *Mesh) chooseNeeded(now time.Duration) {
 		p.throttled = p.involvesSpoke && isHub(m.cfg.Self)
 		p.needed = !isLarge || p.throttled || isHub(p.Peer)
 		if p.needed && !was && isLarge {
-			if p.dialAt = now; !isHub(m.cfg.Self) {
+			p.dialAt = now
+			if !isHub(m.cfg.Self) {
 				p.dialAt += hubDialGrace
 			}
 		}

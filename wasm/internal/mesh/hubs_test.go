@@ -94,7 +94,8 @@ func TestHubMakesFewConnectionsAtATime(t *testing.T) {
 		hub.SetHubs([]raft.ID{hub.self.ID})
 		time.Sleep(requestAfter - time.Millisecond)
 		w.change(func() {
-			if w.tamper = nil; calls != maxConcurrentDials {
+			w.tamper = nil
+			if calls != maxConcurrentDials {
 				t.Errorf("the hub called %d servers, of which none answered", calls)
 			}
 		})

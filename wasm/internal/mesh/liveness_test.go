@@ -72,7 +72,8 @@ func TestSilentLinkIsProbedAndThenSuspected(t *testing.T) {
 	if v.onSend(pingAt+ms) || v.suspected(pingAt+suspectAfter-ms) || !v.suspected(pingAt+suspectAfter) {
 		t.Errorf("after the probe: %+v", v)
 	}
-	if v.lastReceived = pingAt + suspectAfter; v.suspected(pingAt + time.Second) {
+	v.lastReceived = pingAt + suspectAfter
+	if v.suspected(pingAt + time.Second) {
 		t.Error("still suspected after a message")
 	}
 }

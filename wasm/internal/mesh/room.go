@@ -198,7 +198,8 @@ func (m *Mesh) joined(now time.Duration, s signaling.Peer) {
 		return
 	}
 	p.listed = true
-	if p.dialAt = now; !m.offers(p) {
+	p.dialAt = now
+	if !m.offers(p) {
 		p.dialAt += requestAfter
 	}
 }

@@ -123,7 +123,8 @@ func choose(offers [][][]Question, rng *rand.Rand) []Question {
 		var all []Question
 		for run, ofRun := range offers {
 			for _, q := range ofRun[k] {
-				if q.run = run; !used[run] {
+				q.run = run
+				if !used[run] {
 					all = append(all, q)
 				}
 			}

@@ -74,13 +74,15 @@ func askHeartbeatInterval(r *run) []Question {
 		if before, ok := last[link]; ok && isHeartbeat(e) {
 			gaps = append(gaps, at-before)
 		}
-		if last[link] = at; !isHeartbeat(e) {
+		last[link] = at
+		if !isHeartbeat(e) {
 			delete(last, link)
 		}
 	}
 	const minGaps = 8
 	elected := slices.IndexFunc(r.Events, func(e rules.TimelineEvent) bool { return e["role"] == "leader" })
-	if slices.Sort(gaps); len(gaps) < minGaps || elected < 0 || gaps[len(gaps)*3/4] > 1.1*gaps[len(gaps)/4] {
+	slices.Sort(gaps)
+	if len(gaps) < minGaps || elected < 0 || gaps[len(gaps)*3/4] > 1.1*gaps[len(gaps)/4] {
 		return nil
 	}
 	right := int(math.Round(gaps[len(gaps)/2]/5)) * 5

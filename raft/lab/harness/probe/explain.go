@@ -149,7 +149,8 @@ func (s *service) explain(f *suite.Failure, symptom causes.Symptom, g *group) {
 	run.mu.Lock()
 	kind, stuck, diagnose := s.calls.RaftKind(symptom), 0, s.calls.Explain
 	if older := s.shardKV(); run.Shards || older != nil {
-		if kind, stuck = s.moves.RaftKind(symptom, len(g.servers)); run.Shards {
+		kind, stuck = s.moves.RaftKind(symptom, len(g.servers))
+		if run.Shards {
 			diagnose = s.moves.Explain
 		} else {
 			diagnose = older.Explain
@@ -170,7 +171,8 @@ func (s *service) explain(f *suite.Failure, symptom causes.Symptom, g *group) {
 		}
 	}
 	run.mu.Unlock()
-	if run.external.Explain(f, g.observer, kind); stuck > 0 && f.Finding != nil || !f.ExplainByService(why) {
+	run.external.Explain(f, g.observer, kind)
+	if stuck > 0 && f.Finding != nil || !f.ExplainByService(why) {
 		why = nil
 	}
 	var only *rules.Observer
@@ -211,13 +213,15 @@ func (r *Run) checkHistory() {
 		if older := s.shardKV(); older != nil && s.knowsOwners() {
 			ownership = older.CheckOwnership(symptom.Ops)
 		}
-		if r.mu.Unlock(); ownership != nil && g != nil {
+		r.mu.Unlock()
+		if ownership != nil && g != nil {
 			g.onViolation(*ownership)
 		}
 		return
 	}
 	f.Message = symptom.Verdict.Text
-	if s.explain(f, symptom, g); found != nil {
+	s.explain(f, symptom, g)
+	if found != nil {
 		f.ExplainBy(found)
 	}
 	r.mu.Lock()

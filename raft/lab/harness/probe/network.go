@@ -194,7 +194,8 @@ func (c *Call) step(e labrpc.Event) {
 		return
 	}
 	g := c.link.from.group
-	if g.observer.RPC(e); g.recordsLog() && running(c.link.from) != nil {
+	g.observer.RPC(e)
+	if g.recordsLog() && running(c.link.from) != nil {
 		g.service.calls.ServerRPC(now(), e)
 	}
 }

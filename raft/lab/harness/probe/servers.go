@@ -269,7 +269,8 @@ func Saved(persister any, state, snapshot []byte) {
 		run.mu.Lock()
 		l.group.servers[l.id].saved = len(state) > 0
 		run.mu.Unlock()
-		if l.group.observer.Saved(l.id, l.number, state, snapshot); l.group.recordsLog() {
+		l.group.observer.Saved(l.id, l.number, state, snapshot)
+		if l.group.recordsLog() {
 			l.group.service.calls.SnapshotSaved(now(), l.id, snapshot)
 		}
 	}

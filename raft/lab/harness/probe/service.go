@@ -202,7 +202,8 @@ func (c clientCall) step(e labrpc.Event) {
 		id = int64(c.client.id)
 	}
 	if c.isForData() {
-		if group = c.to.id; run.Single { // its many replies have long values, and the rules need only the error
+		group = c.to.id
+		if run.Single { // its many replies have long values, and the rules need only the error
 			e.Reply = struct{ Err string }{fmt.Sprint(fieldOf(reflect.ValueOf(e.Reply), "Err"))}
 		}
 		c.calls.ClientRPC(now(), id, c.to.firstServer+c.server, e)

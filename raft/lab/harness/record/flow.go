@@ -294,7 +294,8 @@ func RPC(event labrpc.Event) {
 
 // addMessage records the struct that g passes to the network. argument is the same struct as an operand, or nil.
 func (r *Recording) addMessage(g *goroutine, e *Execution, data any, argument *Value) Ref {
-	if g.message = (Ref{}); e == nil {
+	g.message = Ref{}
+	if e == nil {
 		return Ref{}
 	}
 	l := location{value: reflect.ValueOf(data)}

@@ -39,7 +39,8 @@ type location struct {
 func (r *Recording) enter(l *location, v reflect.Value, c cell) {
 	l.value, l.cell = v, c
 	if n := r.lastWrites[c]; n > l.written {
-		if l.source, l.index, l.written = (Ref{}), 0, n; values.at(n) != nil {
+		l.source, l.index, l.written = (Ref{}), 0, n
+		if values.at(n) != nil {
 			l.source = values.at(n).Ref
 		}
 	}

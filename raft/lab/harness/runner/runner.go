@@ -150,7 +150,8 @@ func (h *Host) runTest(makeRaft any, services []suite.Lab) error {
 	}
 	o.OnFinding = func(r suite.Result) { h.emitResult(FindingEvent, r) }
 	o.After = func(r suite.Result) {
-		if h.emitResult(ResultEvent, r); r.Failure != nil && r.Failure.Running {
+		h.emitResult(ResultEvent, r)
+		if r.Failure != nil && r.Failure.Running {
 			os.Exit(0) // After may be called from inside an endless loop
 		}
 	}
@@ -166,7 +167,8 @@ func (h *Host) judge(o suite.Options) error {
 	}
 	r, err := suite.Judge(first, func(mode suite.Mode) (next suite.Result, err error) {
 		o.Mode, o.After = mode, func(r suite.Result) {
-			if next = r; r.Failure != nil && r.Failure.Running {
+			next = r
+			if r.Failure != nil && r.Failure.Running {
 				os.Exit(0)
 			}
 		}

@@ -53,7 +53,8 @@ func (ck *Clerk) readConfig() {
 	old := ck.groups
 	ck.config, ck.groups = ck.sck.Query(), map[tester.Tgid]*shardgrp.Clerk{}
 	for gid, servers := range ck.config.Groups {
-		if ck.groups[gid] = old[gid]; old[gid] == nil {
+		ck.groups[gid] = old[gid]
+		if old[gid] == nil {
 			ck.groups[gid] = shardgrp.MakeClerk(ck.clnt, servers)
 		}
 	}

@@ -208,7 +208,8 @@ func (p *Package) build(ctx context.Context, out string, overlay map[string]stri
 		return err
 	}
 	for name, text := range overlay {
-		if changed.Replace[filepath.Join(p.Root, name)] = ""; text != "" {
+		changed.Replace[filepath.Join(p.Root, name)] = ""
+		if text != "" {
 			changed.Replace[filepath.Join(p.Root, name)] = filepath.Join(written, name)
 		}
 	}

@@ -59,7 +59,8 @@ func (p *Process) Run(ctx context.Context, r runner.Request, handle func(kind st
 	if err == nil {
 		err = c.Start()
 	}
-	if w.Close(); err != nil {
+	w.Close()
+	if err != nil {
 		return err
 	}
 	lines := bufio.NewScanner(events)
@@ -77,7 +78,8 @@ func (p *Process) Run(ctx context.Context, r runner.Request, handle func(kind st
 	if failed := c.Wait(); c.ProcessState == nil {
 		return failed
 	}
-	if p.status = c.ProcessState.String(); !c.ProcessState.Exited() {
+	p.status = c.ProcessState.String()
+	if !c.ProcessState.Exited() {
 		// Ctrl-C reaches all processes of a terminal, so it may kill the program just before ctx is canceled.
 		select {
 		case <-ctx.Done():

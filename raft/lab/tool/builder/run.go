@@ -104,7 +104,8 @@ func Run(ctx context.Context, program string, o Options) (*Report, error) {
 		if o.Done != nil {
 			o.Done(r.Result, len(report.Results), report.Of)
 		}
-		if loops++; r.Failure == nil || r.Failure.Kind != rules.Spin {
+		loops++
+		if r.Failure == nil || r.Failure.Kind != rules.Spin {
 			loops = 0
 		}
 		if loops == maxLoops {
@@ -261,7 +262,8 @@ func runRequest(
 		if err := json.Unmarshal(value, &r.Result); err != nil {
 			return fmt.Errorf("cannot read a result of the test program: %w", err)
 		}
-		if finding = r.Failure; kind == runner.FindingEvent {
+		finding = r.Failure
+		if kind == runner.FindingEvent {
 			return nil
 		}
 		if r.Verdict != suite.Passed {

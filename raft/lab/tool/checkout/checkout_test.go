@@ -87,7 +87,8 @@ func init() {
 	run := build(t, files.Replace(t, "rf := &Raft{", "lines <- \"debugging\"\n\trf := &Raft{"), "raft")
 	for _, test := range []string{election, agreement, restart} {
 		r := run(test)
-		if want(t, r, suite.Passed, "Checking", "  good\n"); r.Beyond != nil || r.RealTime || r.Peers != 3 ||
+		want(t, r, suite.Passed, "Checking", "  good\n")
+		if r.Beyond != nil || r.RealTime || r.Peers != 3 ||
 			strings.Contains(r.Lines, "debugging") || (r.Seconds > 15) != (test == agreement) {
 			t.Errorf("%+v", r)
 		}
@@ -97,7 +98,8 @@ func init() {
 func TestClientsOfAServiceArePaced(t *testing.T) {
 	tier.Lab(t)
 	r := build(t, course(t, ""), "kvraft")("BusyClient")
-	if want(t, r, suite.Passed); r.Agreed < 100 || r.Agreed > 300 || r.Beyond != nil {
+	want(t, r, suite.Passed)
+	if r.Agreed < 100 || r.Agreed > 300 || r.Beyond != nil {
 		t.Errorf("%d operations in 3 s: %+v", r.Agreed, r.Beyond)
 	}
 }
@@ -127,7 +129,8 @@ func TestUnrelatedFindingDoesNotHideAPanicOrAHeldLock(t *testing.T) {
 		t.Errorf("the panic has a cause:\n%s", r.Text(""))
 	}
 	r = run(restart)
-	if want(t, r, suite.Failed, "waits for a lock"); r.Failure.Finding.Rule != rules.LockNotReleased {
+	want(t, r, suite.Failed, "waits for a lock")
+	if r.Failure.Finding.Rule != rules.LockNotReleased {
 		t.Error(r.Text(""))
 	}
 }
@@ -138,7 +141,8 @@ func TestServersThatAreProcessesRunInVirtualTime(t *testing.T) {
 	must.Succeed(t, err)
 	run, explains := runner(t, p)
 	r := run("KilledLeaderIsReplaced")
-	if want(t, r, suite.Passed); !explains || r.RealTime || r.Peers != 3 || r.Beyond != nil {
+	want(t, r, suite.Passed)
+	if !explains || r.RealTime || r.Peers != 3 || r.Beyond != nil {
 		t.Errorf("explains: %v, %+v", explains, r)
 	}
 }
@@ -178,7 +182,8 @@ func TestCourseDecidesWhatIsAllowed(t *testing.T) {
 	files.Replace(t, "go rf.askForVote(peer, args, &votes)", "go func() { rf.askForVote(peer, args, &votes) }()",
 		"for peer := range rf.peers {", "for peer := 0; peer < len(rf.peers); peer++ {")
 	r := build(t, files, "raft")(agreement)
-	if want(t, r, suite.Passed); r.Beyond != nil {
+	want(t, r, suite.Passed)
+	if r.Beyond != nil {
 		t.Error(r.Text(""))
 	}
 }
@@ -192,7 +197,8 @@ func TestVerdictStandsIfTheHooksDoNotFit(t *testing.T) {
 	run, explains := runner(t, p)
 	want(t, run(election), suite.Passed)
 	r := run(restart)
-	if want(t, r, suite.Failed, "commit index=1"); explains || r.Failure.Finding != nil {
+	want(t, r, suite.Failed, "commit index=1")
+	if explains || r.Failure.Finding != nil {
 		t.Errorf("explains: %v, %+v", explains, r.Failure.Finding)
 	}
 }
@@ -238,7 +244,8 @@ func TestLoopThatNeverWaitsRunsInRealTime(t *testing.T) {
 	files := course(t, "").Replace(t, "\tgo rf.ticker()\n",
 		"\tgo func() {\n\t\tfor me == 0 && !rf.killed() {\n\t\t}\n\t}()\n\tgo rf.ticker()\n")
 	r := build(t, files, "raft")(election)
-	if want(t, r, suite.Passed, "in real time", "without waiting"); !r.RealTime {
+	want(t, r, suite.Passed, "in real time", "without waiting")
+	if !r.RealTime {
 		t.Error("the result does not say that it ran in real time")
 	}
 }

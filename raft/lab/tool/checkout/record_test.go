@@ -159,7 +159,8 @@ func TestRecordingNamesTheLinesAtFault(t *testing.T) {
 	want(t, run("Forgets"), suite.Passed, "in (*Raft).RequestVote", "(rf.votedFor = -1) on line ")
 	want(t, run("Credits"), suite.Passed, "in (*Raft).becomeLeaderWith", "changed matchIndex from ")
 	r := run("GivesUp")
-	if want(t, r, suite.Failed, "What happened"); strings.Contains(r.Text(""), "already holds") {
+	want(t, r, suite.Failed, "What happened")
+	if strings.Contains(r.Text(""), "already holds") {
 		t.Errorf("a semaphore is taken for a deadlock:\n%s", r.Text(""))
 	}
 	want(t, run("Leaks"), suite.Failed, "in (*Raft).peek", "returned without unlocking")

@@ -52,7 +52,8 @@ func (p *Program) runOnce(ctx context.Context, request runner.Request) (r builde
 	err = process.Run(ctx, request, func(_ string, value []byte) error { return json.Unmarshal(value, &r.Result) })
 	if r.Verdict == "" {
 		r = process.Crash(request.Test, request.Seed, nil)
-		if r.Lines = "=== RUN   Test" + request.Test + "\n"; r.Failure != nil {
+		r.Lines = "=== RUN   Test" + request.Test + "\n"
+		if r.Failure != nil {
 			r.Course = suite.Failed
 		}
 	} else if r.Verdict != suite.Passed {

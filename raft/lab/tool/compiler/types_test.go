@@ -104,7 +104,8 @@ func (all *structs) members(t reflect.Type) (text string) {
 		if f.Anonymous || !f.IsExported() || name == "-" {
 			continue
 		}
-		if name = cmp.Or(name, f.Name); strings.Contains(options, "omit") {
+		name = cmp.Or(name, f.Name)
+		if strings.Contains(options, "omit") {
 			name += "?"
 		}
 		if strings.Contains(options, "string") {

@@ -60,7 +60,8 @@ func (c *Course) CheckClean(ctx context.Context, p *Points) error {
 		}
 		limited, stop := context.WithTimeout(ctx, starterTestTimeout)
 		r, err := program.Run(limited, test.Name, firstSeed)
-		if stop(); ctx.Err() != nil || err != nil && !errors.Is(err, context.DeadlineExceeded) {
+		stop()
+		if ctx.Err() != nil || err != nil && !errors.Is(err, context.DeadlineExceeded) {
 			return cmp.Or(ctx.Err(), err)
 		}
 		if r.Verdict == suite.Passed {

@@ -151,7 +151,8 @@ func (c *contents) addPart(t *tree, p part, all []part) error {
 		hidden := at != p.path && submission.IsClutter(d.Name()) && c.budgetOf(path.Join(t.prefix, name)) == nil
 		switch {
 		case hidden:
-			if c.skip(t, name); d.IsDir() {
+			c.skip(t, name)
+			if d.IsDir() {
 				return fs.SkipDir
 			}
 			return nil

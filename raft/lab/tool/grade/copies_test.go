@@ -63,7 +63,8 @@ func TestCopiesAreNoticedWithoutTheUnchangedFiles(t *testing.T) {
 		must.Succeed(t, err)
 		all = append(all, &Scorecard{Identity: h.Identity, Selection: selection})
 	}
-	if Compare(all, ""); !strings.HasSuffix(all[1].Copied, "identical to that of ann") {
+	Compare(all, "")
+	if !strings.HasSuffix(all[1].Copied, "identical to that of ann") {
 		t.Errorf("the note is %q", all[1].Copied)
 	}
 }

@@ -91,7 +91,8 @@ func Grade(ctx context.Context, submissions []*Submission, o Options) ([]*Scorec
 	all := make([]*Scorecard, len(submissions))
 	var wg sync.WaitGroup
 	for i, h := range submissions {
-		if g.slots <- struct{}{}; ctx.Err() != nil {
+		g.slots <- struct{}{}
+		if ctx.Err() != nil {
 			break
 		}
 		wg.Go(func() {
@@ -103,7 +104,8 @@ func Grade(ctx context.Context, submissions []*Submission, o Options) ([]*Scorec
 			}
 			g.mu.Lock()
 			defer g.mu.Unlock()
-			if all[i] = m; g.OnGraded != nil {
+			all[i] = m
+			if g.OnGraded != nil {
 				g.OnGraded(m)
 			}
 		})

@@ -166,7 +166,8 @@ func (s *sandbox) run(ctx context.Context, o runner.Request) (builder.Result, js
 	var clock int64
 	began, lastBeat := time.Now(), time.Now()
 	sleep := func(ns int64) {
-		if clock += max(0, ns); o.Real {
+		clock += max(0, ns)
+		if o.Real {
 			time.Sleep(min(time.Duration(ns), time.Second)) // Go sleeps again if it wakes too early
 		}
 	}
@@ -175,7 +176,8 @@ func (s *sandbox) run(ctx context.Context, o runner.Request) (builder.Result, js
 			lastBeat = time.Now()
 			s.heartbeat()
 		}
-		if clock += clockStep; o.Real {
+		clock += clockStep
+		if o.Real {
 			clock = int64(time.Since(began)) + 1
 		}
 		return clock

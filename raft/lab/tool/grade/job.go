@@ -174,7 +174,8 @@ func (j *job) runTests(
 				err = record(t, &updated)
 			}
 			failed = err
-			if mu.Unlock(); failed != nil {
+			mu.Unlock()
+			if failed != nil {
 				return
 			}
 		}

@@ -187,7 +187,8 @@ func (t *table) takeMaxRow(submitted []string) ([]string, error) {
 		}
 	}
 	row, isBest := t.values(t.people[i]), t.mayBeBestGrade(i, submitted)
-	if t.people = slices.Delete(t.people, i, i+1); !isBest {
+	t.people = slices.Delete(t.people, i, i+1)
+	if !isBest {
 		return row, nil
 	}
 	if stated, _, _ := t.findScale(nil); stated > 0 {

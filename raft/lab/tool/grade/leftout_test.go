@@ -37,7 +37,8 @@ func TestErrorInAFileOfTheCourseLeavesTheGradeEmpty(t *testing.T) {
 		"./util.go:3:1: undefined: x": true, "./my_util.go:3:1: undefined: x": false,
 	} {
 		m := Scorecard{Selection: Selection{Borrowed: []string{"raft/util.go"}}}
-		if m.setBuildError(errors.New(text), &staged{}); (m.Remedy != "") != isEmpty {
+		m.setBuildError(errors.New(text), &staged{})
+		if (m.Remedy != "") != isEmpty {
 			t.Errorf("%s: %q, %q", text, m.Problem, m.Remedy)
 		}
 	}
@@ -47,7 +48,8 @@ func TestErrorInAFileOfTheCourseLeavesTheGradeEmpty(t *testing.T) {
 func TestNewerLanguageFeatureLeavesTheGradeEmpty(t *testing.T) {
 	var m Scorecard
 	err := errors.New("./raft.go:5:3: go:embed requires go1.16 or later (-lang was set to go1.15; check go.mod)")
-	if m.setBuildError(err, &staged{}); !strings.Contains(m.Remedy, "go.mod") {
+	m.setBuildError(err, &staged{})
+	if !strings.Contains(m.Remedy, "go.mod") {
 		t.Errorf("%q, %q", m.Problem, m.Remedy)
 	}
 }

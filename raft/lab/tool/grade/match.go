@@ -191,7 +191,8 @@ func (t *table) match(all []*Scorecard) (found []*Scorecard, doubts [][]*Scoreca
 	for i, l := range lines {
 		for k, p := range people {
 			how := t.quality(l, p, ids)
-			if fits[i] = append(fits[i], how); how > best[k] {
+			fits[i] = append(fits[i], how)
+			if how > best[k] {
 				best[k], claims[k] = how, 0
 			}
 			if how == best[k] {

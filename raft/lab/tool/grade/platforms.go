@@ -285,7 +285,8 @@ func gradescopeSubmissions(dir string, _ []string) (map[string]*Submission, erro
 			s.Team = append(s.Team, string(who.Name))
 			s.logins = append(s.logins, []string{string(who.SID), string(who.Email)})
 		}
-		if s.Name = cmp.Or(strings.Join(s.Team, ", "), folder); len(s.Team) < 2 {
+		s.Name = cmp.Or(strings.Join(s.Team, ", "), folder)
+		if len(s.Team) < 2 {
 			s.Team = nil
 		}
 		found[folder] = s

@@ -176,7 +176,8 @@ func ParsePoints(c *Course, file []byte) (*Points, error) {
 			if err == nil && seen[key] > 0 {
 				err = fmt.Errorf("line %d already sets this; delete one of the two", seen[key])
 			}
-			if seen[key] = l.number; err != nil {
+			seen[key] = l.number
+			if err != nil {
 				return nil, fmt.Errorf("line %d, %.80q: %w", l.number, l.text, err)
 			}
 		}
@@ -197,7 +198,8 @@ func ParsePoints(c *Course, file []byte) (*Points, error) {
 		}
 	}
 	if c != nil {
-		if p.Service = c.kind; p.UseTextbook {
+		p.Service = c.kind
+		if p.UseTextbook {
 			return nil, errors.New("raft ours cannot be combined with -course; use raft theirs")
 		}
 	} else if p.Service != "" {
@@ -227,7 +229,8 @@ func (p *Points) parseSetting(name, value string) error {
 		if err != nil {
 			return err
 		}
-		if p.Year = year; p.Service != "" && len(p.Cases()) == 0 {
+		p.Year = year
+		if p.Service != "" && len(p.Cases()) == 0 {
 			return fmt.Errorf("%s is not in the lab of %v", p.Service, year)
 		}
 	case "raft":
@@ -254,7 +257,8 @@ func (p *Points) parseSetting(name, value string) error {
 		if percent || x > 1 {
 			x /= 100
 		}
-		if p.Reliable = x; x > 1 {
+		p.Reliable = x
+		if x > 1 {
 			return errors.New("reliable must be at most 100%")
 		}
 	}

@@ -47,7 +47,8 @@ func (t *Test) compareClocks(passes func(seed uint64, real bool) (bool, error)) 
 			passed++
 		}
 	}
-	if t.Compared = true; !nearlyAllFail(passed, runs) {
+	t.Compared = true
+	if !nearlyAllFail(passed, runs) {
 		return nil
 	}
 	for run := range realRuns {

@@ -75,7 +75,8 @@ func (p *Points) Detection(sample int, failureRate float64) (lost float64) {
 		for n := run; n > 0; n-- {
 			failures[n] = failures[n]*(1-failureRate) + failures[n-1]*failureRate
 		}
-		if failures[0] *= 1 - failureRate; run == sample {
+		failures[0] *= 1 - failureRate
+		if run == sample {
 			failures[0] = 0 // the test stops here, with all its points
 		}
 	}

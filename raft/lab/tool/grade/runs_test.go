@@ -114,7 +114,8 @@ func TestInterruptedScoreIsLabeled(t *testing.T) {
 		var labels []string
 		for i := range p.rounds(true) {
 			m := &Scorecard{Tests: []*Test{simulate(*p.tests(nil)[0], p.rounds(true)[:i+1], results)}}
-			if p.score(m); results == "" && m.Points != 1 {
+			p.score(m)
+			if results == "" && m.Points != 1 {
 				t.Errorf("a correct Raft has %v points after round %d", m.Points, i)
 			}
 			label, _, _ := strings.Cut(strings.TrimPrefix(p.unfinished(m), "This score is "), ".")
@@ -148,7 +149,8 @@ func TestRealTimeOnlyNoticesWhatVirtualTimeCannotJudge(t *testing.T) {
 					}
 				}
 				m := &Scorecard{Tests: []*Test{got}}
-				if p.explainUntested(m); m.Remedy != "" {
+				p.explainUntested(m)
+				if m.Remedy != "" {
 					left++
 				}
 			}

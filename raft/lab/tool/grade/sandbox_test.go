@@ -53,7 +53,8 @@ func TestBuildingUsesNoNetworkUnlessAsked(t *testing.T) {
 		!strings.Contains(m.Problem, "example.org/logger") {
 		t.Errorf("%d requests, %q, %q", len(requests), m.Problem, m.Remedy)
 	}
-	if gradeFolder(t, dir, Options{Download: true}); len(requests) == 0 {
+	gradeFolder(t, dir, Options{Download: true})
+	if len(requests) == 0 {
 		t.Error("no request with Download")
 	}
 }

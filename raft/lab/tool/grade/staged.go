@@ -98,7 +98,8 @@ func makePortable(files map[string]string) (renamed map[string]string) {
 		if gofiles.IsTest(name) || !gofiles.IsPlatformSpecific(name, text) {
 			continue
 		}
-		if delete(files, name); !selected[name] {
+		delete(files, name)
+		if !selected[name] {
 			continue
 		}
 		portable := name

@@ -64,7 +64,8 @@ func TestRowThatMayBeAStudentCalledMax(t *testing.T) {
 	}
 	for most, class := range map[float64]string{50: "Ann, , 25", 0: "Ann, , 25\nMax, , 10"} {
 		f, err := FillTable([]byte(table), TableOptions{Column: "Lab 3", Max: most}, marks(t, class))
-		if must.Succeed(t, err); !strings.Contains(string(f.Table), "Ann,41,25\nMax,30,10") {
+		must.Succeed(t, err)
+		if !strings.Contains(string(f.Table), "Ann,41,25\nMax,30,10") {
 			t.Errorf("%s", f.Table)
 		}
 	}
@@ -100,7 +101,8 @@ func TestCanvasGetsOnlyTheRowsThatChange(t *testing.T) {
 	all[1].Remedy = "choose"
 	f, err := FillTable([]byte(head+"absent,5,\ngraded,1,\nungraded,2,\nkept,3,7\nsame,4,9\n"),
 		TableOptions{Column: "Lab 3"}, all)
-	if must.Succeed(t, err); string(f.Table) != head+"graded,1,25\n" {
+	must.Succeed(t, err)
+	if string(f.Table) != head+"graded,1,25\n" {
 		t.Errorf("%s", f.Table)
 	}
 }
@@ -126,7 +128,8 @@ func TestColumnsAboutOtherPeopleMatchNobody(t *testing.T) {
 			for _, other := range []string{"Reviewer " + title, title + " of mentor", "proctor_" + title, "Teammate"} {
 				head := other + "," + own + ",Grade\n"
 				f, err := FillTable([]byte(head+"bo,cy,\nann,di,\ncy,ann,\n"), TableOptions{}, marks(t, "ann, , 5\nbo, , 9"))
-				if must.Succeed(t, err); string(f.Table) != head+"bo,cy,\nann,di,\ncy,ann,5\n" || len(f.Unknown) != 1 {
+				must.Succeed(t, err)
+				if string(f.Table) != head+"bo,cy,\nann,di,\ncy,ann,5\n" || len(f.Unknown) != 1 {
 					t.Errorf("%s%s", f.Table, f.says())
 				}
 			}
@@ -140,7 +143,8 @@ func TestColumnsAboutOtherPeopleMatchNobody(t *testing.T) {
 func TestFurtherLoginOfAStudentMatches(t *testing.T) {
 	for class, want := range map[string]int{"al7, , 5": 1, "al7, , 5\nBo Ek, , 9": 2} {
 		f, err := FillTable([]byte("Name,Forum login,Grade\nAnn Lee,al7,\nBo Ek,be2,\n"), TableOptions{}, marks(t, class))
-		if must.Succeed(t, err); f.Written != want {
+		must.Succeed(t, err)
+		if f.Written != want {
 			t.Errorf("%s%s", f.Table, f.says())
 		}
 	}
@@ -149,7 +153,8 @@ func TestFurtherLoginOfAStudentMatches(t *testing.T) {
 func TestStudentCalledMinIsNoStatistic(t *testing.T) {
 	for row, class := range map[string]string{"Min,": "Ann, , 25", "Min,4": "Ann, , 25\nmin, , 10"} {
 		f, err := FillTable([]byte("Name,Grade\nMaximum,20\n"+row+"\nAnn,\n"), TableOptions{}, marks(t, class))
-		if must.Succeed(t, err); f.Max != 20 {
+		must.Succeed(t, err)
+		if f.Max != 20 {
 			t.Errorf("with the row %s, the maximum is %v", row, f.Max)
 		}
 	}
@@ -255,13 +260,15 @@ func TestPercentageInAnotherRowOverridesNoMaximum(t *testing.T) {
 	for _, row := range []string{"Weight,15%", "Share of the course,7.5%", "Pass rate,90%"} {
 		for head, most := range map[string]float64{"Name,Grade\nOut of,40": 0, "Name,Grade /40": 0, "Name,Grade": 40} {
 			f, err := FillTable([]byte(head+"\n"+row+"\nAnn,\n"), TableOptions{Max: most}, marks(t, "Ann, , 25"))
-			if must.Succeed(t, err); !strings.HasSuffix(string(f.Table), "Ann,20\n") {
+			must.Succeed(t, err)
+			if !strings.HasSuffix(string(f.Table), "Ann,20\n") {
 				t.Errorf("%s", f.Table)
 			}
 		}
 	}
 	f, err := FillTable([]byte("Name,Grade\nBo,82%\nAnn,\n"), TableOptions{}, marks(t, "Ann, , 25"))
-	if must.Succeed(t, err); !strings.HasSuffix(string(f.Table), "Ann,50%\n") {
+	must.Succeed(t, err)
+	if !strings.HasSuffix(string(f.Table), "Ann,50%\n") {
 		t.Errorf("without a maximum:\n%s", f.Table)
 	}
 }

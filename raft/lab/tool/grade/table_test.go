@@ -219,7 +219,8 @@ func TestChangedTables(t *testing.T) {
 			column = "lab 3"
 		}
 		got, err := FillTable([]byte(table), TableOptions{Column: column}, marks(t, "Jane Doe, 1, 25"))
-		if must.Succeed(t, err); !strings.Contains(string(got.Table), ",50") {
+		must.Succeed(t, err)
+		if !strings.Contains(string(got.Table), ",50") {
 			t.Errorf("%s: %v\n%s", name, err, got.Table)
 		}
 	}
@@ -322,7 +323,8 @@ func TestRepositoriesAreFoundByLogin(t *testing.T) {
 	}
 	const roster = "name,github_username,grade\nJane Doe,JD-2,%\nJane Doe,jd-1,$\n"
 	got, err := FillTable([]byte(strings.NewReplacer("%", "", "$", "").Replace(roster)), TableOptions{}, all)
-	if must.Succeed(t, err); string(got.Table) != strings.NewReplacer("%", "1", "$", "0").Replace(roster) {
+	must.Succeed(t, err)
+	if string(got.Table) != strings.NewReplacer("%", "1", "$", "0").Replace(roster) {
 		t.Errorf("%s", got.Table)
 	}
 }
@@ -361,7 +363,8 @@ func TestWorkbookWithLongNumbersAndPercentCells(t *testing.T) {
 	got, err := FillTable(file.Bytes(), TableOptions{}, marks(t, "202612340001, , 10\n202612340002, , 50"))
 	must.Succeed(t, err)
 	sheets, err := readWorkbook(got.Table, maxWorkbook)
-	if must.Succeed(t, err); sheets[0].rows[1][1] != "20.00%" || sheets[0].rows[2][1] != "100.00%" {
+	must.Succeed(t, err)
+	if sheets[0].rows[1][1] != "20.00%" || sheets[0].rows[2][1] != "100.00%" {
 		t.Errorf("%q", sheets[0].rows)
 	}
 }

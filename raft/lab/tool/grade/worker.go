@@ -232,7 +232,8 @@ func (h *host) readReply(wait, total time.Duration) ([]byte, error) {
 		if err != nil {
 			return line, nil
 		}
-		if h.cpu = time.Duration(cpu); start < 0 {
+		h.cpu = time.Duration(cpu)
+		if start < 0 {
 			start = h.cpu
 		}
 		if h.cpu-start > total {

@@ -209,7 +209,8 @@ func (f *file) declaration(fn *ast.FuncDecl) {
 	if fn.Recv.NumFields() == 1 {
 		receiver := fn.Recv.List[0]
 		_, isPointer := receiver.Type.(*ast.StarExpr)
-		if f.function = receiverType(fn) + "." + fn.Name.Name; isPointer {
+		f.function = receiverType(fn) + "." + fn.Name.Name
+		if isPointer {
 			f.function = fmt.Sprintf("(*%s).%s", receiverType(fn), fn.Name.Name)
 		}
 		if isPointer && f.servers[receiverType(fn)] && len(receiver.Names) == 1 && receiver.Names[0].Name != "_" {

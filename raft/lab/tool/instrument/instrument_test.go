@@ -163,7 +163,8 @@ func TestInstrumentedCodeCompilesAndKeepsItsLines(t *testing.T) {
 		rest := lines[i]
 		for _, r := range line {
 			_, after, found := strings.Cut(rest, string(r))
-			if rest = after; !found {
+			rest = after
+			if !found {
 				t.Fatalf("line %d was %q, and is %q", i+1, line, lines[i])
 			}
 		}

@@ -89,7 +89,8 @@ func (f *file) parts(e ast.Expr, id int) string {
 		if !f.place(e.X, id) {
 			f.addressable(e.X, id)
 		}
-		if f.children(id, e.Low, e.High, e.Max); e.Low == nil {
+		f.children(id, e.Low, e.High, e.Max)
+		if e.Low == nil {
 			return "prefix"
 		}
 		return "slice"

@@ -202,7 +202,8 @@ func addMemberNames(t types.Type, names map[string]bool, seen map[types.Type]boo
 		}
 	case *types.Struct:
 		for field := range u.Fields() {
-			if names[field.Name()] = true; field.Embedded() {
+			names[field.Name()] = true
+			if field.Embedded() {
 				addMemberNames(field.Type(), names, seen)
 			}
 		}
@@ -282,11 +283,13 @@ func (f *focus) completion(object types.Object, rank int) Completion {
 	c := Completion{Name: object.Name(), Type: f.typeString(object.Type()), Doc: f.doc(object), Rank: rank}
 	switch object := object.(type) {
 	case *types.Var:
-		if c.Kind = "variable"; object.IsField() {
+		c.Kind = "variable"
+		if object.IsField() {
 			c.Kind = "property"
 		}
 	case *types.Func:
-		if c.Kind = "function"; object.Signature().Recv() != nil {
+		c.Kind = "function"
+		if object.Signature().Recv() != nil {
 			c.Kind = "method"
 		}
 	case *types.TypeName:

@@ -48,7 +48,8 @@ func openLevels(text string) []level {
 			if l.offset == len(text) {
 				break // the scanner adds a semicolon at the end of the text
 			}
-			if top.semicolons++; !hasHeader || text[l.offset] != ';' {
+			top.semicolons++
+			if !hasHeader || text[l.offset] != ';' {
 				top.keyword = token.ILLEGAL
 			}
 		}

@@ -74,7 +74,8 @@ func (w *Workspace) SetFile(name, text string) {
 	for _, d := range f.declarations {
 		source := f.header + text[d.start:d.end]
 		if f.trees[source] == nil {
-			if f.trees[source] = old[source]; old[source] == nil {
+			f.trees[source] = old[source]
+			if old[source] == nil {
 				f.trees[source] = w.parse(source)
 			}
 			delete(old, source)
@@ -84,7 +85,8 @@ func (w *Workspace) SetFile(name, text string) {
 	for _, t := range old {
 		w.forget(t)
 	}
-	if w.files[name] = f; text == "" {
+	w.files[name] = f
+	if text == "" {
 		delete(w.files, name)
 	}
 	if _, isImported := w.imported[packageOf(name)]; isImported {

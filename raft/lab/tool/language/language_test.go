@@ -204,7 +204,8 @@ func TestDescribe(t *testing.T) {
 	} {
 		got := "nothing"
 		if d := ask[*described](t, w, "describe", "edited.go", method+code+another); d != nil {
-			if got = d.Declaration + " | " + d.Doc; d.Position != nil {
+			got = d.Declaration + " | " + d.Doc
+			if d.Position != nil {
 				got += fmt.Sprintf(" | %s:%d:%d", d.Position.File, d.Position.Line, d.Position.Column)
 			}
 		}

@@ -90,7 +90,8 @@ func (w *Workspace) Answer(r Request) any {
 // update applies the changes of a request. It analyzes the files that are compiled, and the file in question.
 func (w *Workspace) update(r Request) {
 	for name, text := range r.Changed {
-		if w.texts[name] = text; text == "" || len(text) > maxFileSize {
+		w.texts[name] = text
+		if text == "" || len(text) > maxFileSize {
 			delete(w.texts, name)
 			w.SetFile(name, "")
 		}

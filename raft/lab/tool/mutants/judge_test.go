@@ -63,7 +63,8 @@ func TestEveryMutantIsAFailureOrAFinding(t *testing.T) {
 				as = "course " + string(r.Verdict)
 			}
 		}
-		if counts[as]++; as == "" {
+		counts[as]++
+		if as == "" {
 			t.Errorf("%s is not named", m.Name)
 		}
 		t.Log(m.Name, as)

@@ -140,7 +140,8 @@ func (m Mutant) firstPlace(t *testing.T, recorded map[string]string) (function, 
 	replay := builder.ReplayIn(func() (string, error) { return recorded[m.Name], nil }, suite.StopAtFinding)
 	for seed := range uint64(maxSeeds) {
 		r, err := replay(t.Context(), m.Test, seed+1, 0)
-		if must.Succeed(t, err); r.Failure == nil {
+		must.Succeed(t, err)
+		if r.Failure == nil {
 			continue
 		}
 		if code := r.Failure.FirstPlace(); code != nil {

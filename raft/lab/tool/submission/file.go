@@ -57,7 +57,8 @@ func readWithExcluded(files fs.FS, folder string) (all, excluded []*file, err er
 	sources, err := ReadSources(files, folder)
 	for _, s := range sources {
 		f := parse(s.Name, s.Text)
-		if f.needsCopy = s.needsCopy; s.Compiled {
+		f.needsCopy = s.needsCopy
+		if s.Compiled {
 			all = append(all, f)
 		} else {
 			excluded = append(excluded, f)

@@ -85,7 +85,8 @@ func readSaved(text string) ([]txtar.File, error) {
 		at = next
 	}
 	before := string(files[0].Data)
-	if files = files[1:]; beginsGoFile("raft.go", before) {
+	files = files[1:]
+	if beginsGoFile("raft.go", before) {
 		if len(files) == 0 {
 			return []txtar.File{{Name: "raft.go", Data: []byte(text)}}, nil
 		}

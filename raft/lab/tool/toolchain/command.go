@@ -53,7 +53,8 @@ func choose(ctx context.Context) gorelease.Choice {
 	key := [2]string{os.Getenv("PATH"), os.Getenv("GOTOOLCHAIN")}
 	choice, ok := choices[key]
 	if !ok {
-		if choice = gorelease.Select(ctx, os.Stderr); ctx.Err() == nil {
+		choice = gorelease.Select(ctx, os.Stderr)
+		if ctx.Err() == nil {
 			choices[key] = choice
 		}
 	}

@@ -37,7 +37,8 @@ func (p *Policy) dynamicVoters(c *Cluster, voters, learners []raft.ID) (_, _ []r
 		if len(present) == 0 {
 			continue
 		}
-		if chosen = append(chosen, slices.MinFunc(present, c.compare)); i == 0 {
+		chosen = append(chosen, slices.MinFunc(present, c.compare))
+		if i == 0 {
 			hosts = 1
 		}
 	}

@@ -39,7 +39,8 @@ func (j *Joiner) Answered(from raft.ID, useless bool) {
 	if from != j.leader {
 		return
 	}
-	if j.unanswered = 0; useless {
+	j.unanswered = 0
+	if useless {
 		j.leader = raft.None
 	}
 }

@@ -129,7 +129,8 @@ func (p *Policy) Decide(c *Cluster) (d Decision) {
 		d.Next = Never
 	}
 	var away []raft.ID
-	if away, d.Due = p.silentMembers(c); busy {
+	away, d.Due = p.silentMembers(c)
+	if busy {
 		return d
 	}
 	d.Requested, d.Refused = p.reviewRemovals(c)

@@ -92,7 +92,8 @@ func TestDecide(t *testing.T) {
 		due := slices.Sorted(maps.Keys(d.Due))
 		got := fmt.Sprint(d.Voters, d.Learners, d.Away, due)
 		if !d.Changed {
-			if got = "-"; len(due) > 0 {
+			got = "-"
+			if len(due) > 0 {
 				got = fmt.Sprint("- ", due)
 			}
 		}
@@ -133,7 +134,8 @@ func TestRemovalNeedsALiveMajorityOfTheRemainingVoters(t *testing.T) {
 			t.Errorf("%s: refused %v with voters %v, want %v with %v", name, d.Refused, d.Voters, test.refused, want)
 		}
 		for _, id := range d.Refused {
-			if p.Remove(id, c.Now+RetryInterval); p.leaving[id] != 0 {
+			p.Remove(id, c.Now+RetryInterval)
+			if p.leaving[id] != 0 {
 				t.Errorf("%s: a request that crossed its refusal was accepted", name)
 			}
 		}
@@ -237,10 +239,12 @@ func TestLearnerThatMayStopVotingIsNotPromoted(t *testing.T) {
 		"it has not stored its admission": func(c *Cluster) { c.Progress[2].Match = c.ConfigurationIndex - 1 },
 	} {
 		c := newCluster([]raft.ID{1, 2, 3}, []raft.ID{4}, silence{2: here, 3: time.Second, 4: here})
-		if c.ConfigurationIndex = c.CommitIndex; !newPolicy().Decide(c).Changed {
+		c.ConfigurationIndex = c.CommitIndex
+		if !newPolicy().Decide(c).Changed {
 			t.Fatal("a learner that has caught up is not promoted")
 		}
-		if change(c); newPolicy().Decide(c).Changed {
+		change(c)
+		if newPolicy().Decide(c).Changed {
 			t.Errorf("the learner is promoted, although %s", name)
 		}
 	}

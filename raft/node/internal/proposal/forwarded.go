@@ -148,7 +148,8 @@ func (f *Forwarded) Flush(transport Transport, h wire.Header, connected map[raft
 		if over >= 0 {
 			rest = rest[:over]
 		}
-		if f.replies[to] = rest; len(rest) == 0 || !connected[to] {
+		f.replies[to] = rest
+		if len(rest) == 0 || !connected[to] {
 			delete(f.replies, to)
 		}
 	}

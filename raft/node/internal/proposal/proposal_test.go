@@ -101,13 +101,15 @@ func (s *server) apply(bySnapshot bool) {
 	for ; !bySnapshot && int(s.applied) < s.commit; s.applied++ {
 		e := &s.log[s.applied]
 		result := e.Data[:min(4, len(e.Data))]
-		if s.forwarded.Applied(s.id, e, result, true); s.id == 1 {
+		s.forwarded.Applied(s.id, e, result, true)
+		if s.id == 1 {
 			s.tracker.Applied(e, result, true)
 		}
 	}
 	if bySnapshot {
 		s.applied = uint64(s.commit)
-		if s.forwarded.Restored(s.applied); s.id == 1 {
+		s.forwarded.Restored(s.applied)
+		if s.id == 1 {
 			s.tracker.Restored(s.applied)
 		}
 	}
@@ -261,7 +263,8 @@ func TestSlowLeaderGetsNoDuplicateButALostCommandIsRepeated(t *testing.T) {
 	lost := c.add(0, false)
 	c.pass(0)
 	c.frames = nil
-	if c.pass(ResubmitAfter - RecheckInterval); len(c.frames) > 0 {
+	c.pass(ResubmitAfter - RecheckInterval)
+	if len(c.frames) > 0 {
 		t.Fatal("the command is repeated early")
 	}
 	c.add(0, false)
@@ -270,7 +273,8 @@ func TestSlowLeaderGetsNoDuplicateButALostCommandIsRepeated(t *testing.T) {
 	c.commit = 1
 	c.servers[2].apply(false)
 	c.receive(1) // the reply to the second command reveals that the first was lost
-	if c.exchange(); c.outcomes[lost].Index != 2 || len(c.log) != 2 {
+	c.exchange()
+	if c.outcomes[lost].Index != 2 || len(c.log) != 2 {
 		t.Errorf("the outcomes are %v, with %d entries", c.outcomes, len(c.log))
 	}
 }
@@ -280,7 +284,8 @@ func TestLargeCommandsAreForwardedInOrderWithinTheWindow(t *testing.T) {
 	for _, size := range []int{100_000, 100_000, 100_000, 0} {
 		c.add(size, false)
 	}
-	if c.exchange(); len(c.log) != 2 {
+	c.exchange()
+	if len(c.log) != 2 {
 		t.Fatalf("%d commands were in flight", len(c.log))
 	}
 	c.exchange()
@@ -299,11 +304,13 @@ func TestResultWaitsUntilItsEntryIsAppliedLocally(t *testing.T) {
 	c.commit = 1
 	c.servers[2].apply(false)
 	c.receive(1)
-	if c.pass(time.Second); len(c.outcomes) > 0 {
+	c.pass(time.Second)
+	if len(c.outcomes) > 0 {
 		t.Fatal("the client could not read its own write")
 	}
 	c.servers[1].apply(false)
-	if c.pass(0); c.outcomes[client].Index != 1 {
+	c.pass(0)
+	if c.outcomes[client].Index != 1 {
 		t.Errorf("the outcomes are %v", c.outcomes)
 	}
 }

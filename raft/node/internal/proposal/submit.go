@@ -100,7 +100,8 @@ func (t *Tracker[C]) Submit(r *Round) {
 			forward = append(forward, wire.Proposal{Request: s.done, Command: p.Command})
 		}
 	}
-	if s.own = own; held > 0 {
+	s.own = own
+	if held > 0 {
 		s.done = held - 1
 	}
 	t.appendOwn(r, own)

@@ -272,7 +272,8 @@ func (t *Tracker[C]) Answer(r *Round, deliver func(C, Outcome)) {
 			early = append(early, *f)
 			continue
 		}
-		if deliver(f.client, f.Outcome); f.Failure == 0 {
+		deliver(f.client, f.Outcome)
+		if f.Failure == 0 {
 			answeredAt = r.Now
 		}
 	}

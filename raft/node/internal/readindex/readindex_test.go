@@ -38,7 +38,8 @@ func TestReadsAreReturnedOnceAndNeverStale(t *testing.T) {
 		pending := map[int]start{}
 		finish := func(read int) start {
 			s, found := pending[read]
-			if delete(pending, read); !found {
+			delete(pending, read)
+			if !found {
 				t.Fatalf("seed %d: read %d is returned twice", seed, read)
 			}
 			return s
@@ -60,13 +61,15 @@ func TestReadsAreReturnedOnceAndNeverStale(t *testing.T) {
 				tracker.Add(now+time.Second, step)
 			}
 			for _, read := range tracker.Expire(now, 0, 0) {
-				if expired++; now < finish(read).deadline {
+				expired++
+				if now < finish(read).deadline {
 					t.Fatalf("seed %d: read %d expires early", seed, read)
 				}
 			}
 			tracker.Submit(now, c, 500*time.Millisecond)
 			tracker.Serve(applied, func(read int) {
-				if served++; applied < finish(read).commit {
+				served++
+				if applied < finish(read).commit {
 					t.Fatalf("seed %d: read %d is stale", seed, read)
 				}
 			})
@@ -98,7 +101,8 @@ func TestReadsShareTicketsAndOneAnswerServesEarlierOnes(t *testing.T) {
 	}
 	tracker.Submit(time.Second, c, time.Second)
 	tracker.Grant(c.requests[MaxTickets:])
-	if tracker.Serve(5, func(int) {}); tracker.Len() > 0 {
+	tracker.Serve(5, func(int) {})
+	if tracker.Len() > 0 {
 		t.Errorf("%d reads still wait after the retry's answer", tracker.Len())
 	}
 }

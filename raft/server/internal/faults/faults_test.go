@@ -215,7 +215,8 @@ func run(t *testing.T, seed uint64, faults []fault) {
 		p.settings = settings{uint64(i + 1), addresses[:3], addresses[3+i], name, cert, key}
 		p.start()
 		t.Cleanup(func() {
-			if end(syscall.SIGKILL, p); t.Failed() {
+			end(syscall.SIGKILL, p)
+			if t.Failed() {
 				text, _ := os.ReadFile(p.log)
 				t.Logf("%s", text[max(0, len(text)-20_000):])
 			}

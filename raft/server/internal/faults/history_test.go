@@ -98,7 +98,8 @@ func (h *history) do(ctx context.Context, client int, address, op string, key in
 	var refused *net.OpError
 	switch {
 	case err == nil && status == http.StatusOK:
-		if o.Output, o.Return = body, int64(time.Since(h.began)); op != "get" {
+		o.Output, o.Return = body, int64(time.Since(h.began))
+		if op != "get" {
 			h.acknowledged.Add(1)
 		}
 	case op == "get", err == nil && status == statusNotApplied, errors.As(err, &refused) && refused.Op == "dial":

@@ -77,7 +77,8 @@ func (k *checker) begin(inc *incarnation) (end func(history)) {
 		case l.mayFork && inc.intact && epoch == l.epoch && !h.extends(l.kept[:min(seen, len(l.kept))]):
 			k.violate("lost write: server %d is intact, but lacks commands that all intact servers had", inc.id)
 		}
-		if inc.seen = max(inc.seen, min(len(h), len(inc.machine.history()))); epoch == l.epoch {
+		inc.seen = max(inc.seen, min(len(h), len(inc.machine.history())))
+		if epoch == l.epoch {
 			l.seen = max(l.seen, len(h))
 		}
 	}

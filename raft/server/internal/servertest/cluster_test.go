@@ -123,7 +123,8 @@ func without(hosts []*host, s *host) []*host {
 // retire switches a machine off, and takes it out of the cluster.
 func (c *cluster) retire(s *host) {
 	c.crash(s, false)
-	if c.servers = without(c.servers, s); s.leaving && !s.damaged {
+	c.servers = without(c.servers, s)
+	if s.leaving && !s.damaged {
 		c.retired = append(c.retired, s)
 	}
 }
@@ -202,7 +203,8 @@ func (c *cluster) until(limit time.Duration, holds func() bool) bool {
 		if violation := locked(c.checker, func() string { return c.checker.violation }); violation != "" {
 			c.fail("%s", violation)
 		}
-		if c.reap(); holds() {
+		c.reap()
+		if holds() {
 			return true
 		}
 		if c.clock.Now() >= end {

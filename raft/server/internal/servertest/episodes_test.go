@@ -40,7 +40,8 @@ func (c *cluster) startCluster() {
 	crashes := len(c.servers) > 1 && !c.room && c.chance(3)
 	c.note("%d start with empty directories", idsOf(c.servers))
 	for _, s := range c.shuffled() {
-		if c.start(s); crashes && !c.chance(3) {
+		c.start(s)
+		if crashes && !c.chance(3) {
 			s.disk.writesUntilFailure.Store(int32(1 + c.random.IntN(3)))
 		}
 	}
@@ -81,7 +82,8 @@ func (c *cluster) grow(size int) {
 		c.join()
 		c.pause()
 	}
-	if c.run(2 * time.Second); c.chance(3) {
+	c.run(2 * time.Second)
+	if c.chance(3) {
 		c.oldCopies()
 	}
 }
@@ -228,7 +230,8 @@ func (c *cluster) forcedRecovery() {
 		return // the operator may have to choose a history first
 	}
 	for attempts := 0; !c.commits(noticeLimit); attempts++ {
-		if c.checkWaiting(); !c.hasQuorum(c.running()) {
+		c.checkWaiting()
+		if !c.hasQuorum(c.running()) {
 			return // in a room, a wiped server has returned under a new ID
 		}
 		if (attempts > 2*len(present) || !c.acceptLoss()) && !c.commits(progressLimit) && c.hasQuorum(c.running()) {
@@ -314,7 +317,8 @@ func (c *cluster) partition() {
 	}
 	for _, a := range all[:at] {
 		for _, b := range all[at:] {
-			if c.network.block(a.address, b.address); !oneWay {
+			c.network.block(a.address, b.address)
+			if !oneWay {
 				c.network.block(b.address, a.address)
 			}
 			if reset {
@@ -349,7 +353,8 @@ func (c *cluster) copyAll() {
 // mayDamage marks a server as damaged and returns true, unless a majority would then have lost data.
 func (c *cluster) mayDamage(s *host) bool {
 	was := s.damaged
-	if s.damaged = true; c.minorityLost() {
+	s.damaged = true
+	if c.minorityLost() {
 		return true
 	}
 	s.damaged = was
@@ -364,7 +369,8 @@ func (c *cluster) damageOne() {
 	if !c.mayDamage(s) {
 		return
 	}
-	if c.crash(s, false); c.chance(2) {
+	c.crash(s, false)
+	if c.chance(2) {
 		c.isolate(s)
 	}
 	c.damage(s)
@@ -438,7 +444,8 @@ func (c *cluster) remove() {
 	if s.leaving || len(running) == 0 {
 		return
 	}
-	if s.leaving = true; !c.minorityLost() {
+	s.leaving = true
+	if !c.minorityLost() {
 		s.leaving = false
 		return
 	}

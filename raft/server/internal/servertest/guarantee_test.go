@@ -43,7 +43,8 @@ func (cs *configurations) voterSets(from uint64) (sets [][]raft.ID) {
 	defer cs.mu.Unlock()
 	for _, conf := range cs.all {
 		if conf.index >= from {
-			if sets = append(sets, conf.Voters); conf.Joint() {
+			sets = append(sets, conf.Voters)
+			if conf.Joint() {
 				sets = append(sets, conf.Outgoing)
 			}
 		}

@@ -140,7 +140,8 @@ func (c *cluster) tune(cfg *node.Config, inc *incarnation, started <-chan struct
 	}
 	observer, isMain := cfg.Observer, inc.ledger == c.main
 	cfg.Observer = func(e node.Event) {
-		if observer(e); isMain && (e.Kind == node.EventRole || e.Kind == node.EventMembers) {
+		observer(e)
+		if isMain && (e.Kind == node.EventRole || e.Kind == node.EventMembers) {
 			<-started
 			if st := inc.Status(); st.Role == raft.Leader {
 				c.configs.add(st.ConfigurationIndex, st.Configuration)

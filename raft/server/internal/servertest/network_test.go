@@ -190,7 +190,8 @@ func (c *conn) Read(b []byte) (int, error) {
 				}
 				n := copy(b, p.data)
 				if p.data = p.data[n:]; len(p.data) == 0 {
-					if c.arriving = c.arriving[1:]; w.allowance[at] > 0 {
+					c.arriving = c.arriving[1:]
+					if w.allowance[at] > 0 {
 						w.allowance[at]--
 					}
 				}
@@ -231,7 +232,8 @@ func (c *conn) Close() error {
 	w := c.owner.network
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if c.broken = true; !c.owner.powerless {
+	c.broken = true
+	if !c.owner.powerless {
 		c.send(nil)
 	}
 	delete(w.conns, c)

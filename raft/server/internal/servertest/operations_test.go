@@ -16,7 +16,8 @@ import (
 
 // mustServe checks that the cluster commits, now and after the other machines have had time to disturb it.
 func (c *cluster) mustServe(despite string) {
-	if c.run(noticeLimit); !c.commits(progressLimit) {
+	c.run(noticeLimit)
+	if !c.commits(progressLimit) {
 		c.fail("disturbed: no write commits after %s", despite)
 	}
 }
@@ -74,7 +75,8 @@ func (c *cluster) spareWithData() {
 	} else if c.chance(2) && c.mayDamage(s) {
 		c.rejoin(s)
 	}
-	if c.mustServe("a spare has connected"); len(c.servers) > 1 {
+	c.mustServe("a spare has connected")
+	if len(c.servers) > 1 {
 		c.mustWarn()
 	}
 	if spare.id > c.lastID && len(c.servers) < maxServers {
@@ -129,7 +131,8 @@ func (c *cluster) replaceByDrillMachine(s *host, drilled []*host, outage bool) {
 		c.start(spare)
 	}
 	c.others = spares
-	if c.run(noticeLimit); !c.serves(drill, progressLimit) {
+	c.run(noticeLimit)
+	if !c.serves(drill, progressLimit) {
 		c.fail("endless wait: the drill commits no write")
 	}
 	for _, spare := range spares {
@@ -138,7 +141,8 @@ func (c *cluster) replaceByDrillMachine(s *host, drilled []*host, outage bool) {
 	c.note("a spare takes the place of %d", s.id)
 	c.empty(s)
 	s.dir, s.belongs, s.join = spares[slices.Index(drilled, s)].dir, drill, true
-	if c.servers, c.others = without(c.servers, s), []*host{s}; outage {
+	c.servers, c.others = without(c.servers, s), []*host{s}
+	if outage {
 		c.restartWithSameLists()
 	}
 	c.start(s)
@@ -192,10 +196,12 @@ func (c *cluster) siteReturns() {
 		s.halted = nil
 		c.start(s)
 	}
-	if c.mustBeSuperseded(site); locked(c.checker, func() bool { return site[0].belongs.acked != acked }) {
+	c.mustBeSuperseded(site)
+	if locked(c.checker, func() bool { return site[0].belongs.acked != acked }) {
 		c.fail("two histories: the replaced one serves again after a restart")
 	}
-	if c.heal(); c.chance(2) {
+	c.heal()
+	if c.chance(2) {
 		site[0].copies = nil
 		c.rejoin(site[0])
 	} else {
@@ -222,7 +228,8 @@ func (c *cluster) mustBeSuperseded(site []*host) {
 		if !c.until(noticeLimit, func() bool { return errors.Is(s.halted, node.ErrSuperseded) }) {
 			c.fail("two histories: server %d of the replaced one has not stopped", s.id)
 		}
-		if c.backUpDir(s); !s.says(adviceMoveAway) || s.says("has lost data") {
+		c.backUpDir(s)
+		if !s.says(adviceMoveAway) || s.says("has lost data") {
 			c.fail("no advice: server %d was superseded", s.id)
 		}
 	}
@@ -231,13 +238,15 @@ func (c *cluster) mustBeSuperseded(site []*host) {
 // restoreBackup starts a new cluster from a backup, with the current servers.
 func (c *cluster) restoreBackup() {
 	b := c.takeBackup()
-	if c.pause(); c.chance(2) {
+	c.pause()
+	if c.chance(2) {
 		b = c.backUpBest(c.servers)
 		if seen := locked(c.checker, func() history { return c.main.longest[:c.main.seen] }); !b.has.extends(seen) {
 			c.fail("lost write: the most complete directory lacks acknowledged commands")
 		}
 	}
-	if c.prepareRestore(b); len(c.servers) > 1 && c.chance(2) {
+	c.prepareRestore(b)
+	if len(c.servers) > 1 && c.chance(2) {
 		c.forgetRestore(c.shuffled()[:1+c.random.IntN(len(c.servers)-1)], func(s *host) {
 			s.join, s.majority = c.chance(3), c.chance(2)
 		})
@@ -280,7 +289,8 @@ func (c *cluster) bootRetired() {
 	if len(c.retired) > 0 {
 		s := pick(c, c.retired)
 		c.note("the retired machine %d boots", s.id)
-		if c.retired = without(c.retired, s); s.settled {
+		c.retired = without(c.retired, s)
+		if s.settled {
 			c.others = append(c.others, s)
 		} else { // it was removed while it joined, so it may join again, and has to be removed again
 			c.servers = append(c.servers, s)
@@ -302,7 +312,8 @@ func (c *cluster) leaveAndRejoin() {
 	}
 	c.settle()
 	c.run(time.Second) // a call of Remove that is still repeating its request would remove the id again
-	if c.copyAll(); c.chance(2) && !c.assumeRollback {
+	c.copyAll()
+	if c.chance(2) && !c.assumeRollback {
 		c.restartTogether()
 		c.settle()
 	}
@@ -379,7 +390,8 @@ func (c *cluster) twinOf(s *host) *host {
 func (c *cluster) move(s *host, originalFirst bool, gap time.Duration) {
 	c.note("%d moves, and both machines start %v apart; the original first: %t", s.id, gap, originalFirst)
 	old := c.twinOf(s)
-	if s.dir, old.dir = old.dir, s.dir; originalFirst {
+	s.dir, old.dir = old.dir, s.dir
+	if originalFirst {
 		c.start(old)
 	} else {
 		c.start(s)
@@ -391,7 +403,8 @@ func (c *cluster) move(s *host, originalFirst bool, gap time.Duration) {
 	c.note("the new machine of %d is down for a while", s.id)
 	c.crash(s, false)
 	before := c.commandsSoFar()
-	if c.run(noticeLimit); locked(c.checker, func() bool { return old.acked > before }) {
+	c.run(noticeLimit)
+	if locked(c.checker, func() bool { return old.acked > before }) {
 		c.fail("shared id: the original of %d has returned to the cluster", s.id)
 	}
 	c.start(s)
@@ -404,7 +417,8 @@ func (c *cluster) mustKeepID(s, old *host) {
 	ended, before := s.log.count("the connection has ended"), c.commandsSoFar()
 	c.mustServe("a second machine has booted with a member's id")
 	c.checker.write(s.incarnation, 0)
-	if c.run(time.Second); s.log.count("the connection has ended") > ended ||
+	c.run(time.Second)
+	if s.log.count("the connection has ended") > ended ||
 		locked(c.checker, func() bool { return s.acked <= before }) {
 		c.fail("shared id: the admitted server %d does not keep its connections", s.id)
 	}
@@ -422,7 +436,8 @@ func (c *cluster) slowLeader() {
 	c.note("the state machine of %d is slow, and hangs in %s", s.id, call)
 	c.checker.write(s.incarnation, 0)
 	c.run(time.Second)
-	if s.machine.hangsIn.Store(call); call == "no call" {
+	s.machine.hangsIn.Store(call)
+	if call == "no call" {
 		s.machine.applyTime.Store(int64(time.Second))
 	}
 	c.checker.read(s.incarnation)

@@ -112,7 +112,8 @@ func (c *cluster) unlistRemoved(s *host) {
 	list, listed, removed := slices.Clone(s.list), 0, 0
 	for i, at := range list {
 		if id := raft.ID(i + 1); at != "" {
-			if listed++; c.find(id) == nil && !slices.Contains(idsOf(c.others), id) {
+			listed++
+			if c.find(id) == nil && !slices.Contains(idsOf(c.others), id) {
 				list[i], removed = "", removed+1
 			}
 		}
@@ -132,7 +133,8 @@ func (c *cluster) repair() {
 			return
 		}
 		c.run(noticeLimit)
-		if c.checkWaiting(); !c.rejoinHalted() && !c.chooseHistory() && !c.acceptLoss() && !c.restoreAsLastResort() {
+		c.checkWaiting()
+		if !c.rejoinHalted() && !c.chooseHistory() && !c.acceptLoss() && !c.restoreAsLastResort() {
 			return
 		}
 		c.endFaults()

@@ -43,7 +43,8 @@ func (c *cluster) report(s *host) *recovery.Report {
 
 // stopWithLaggard stops all servers, after writes that one of them has missed.
 func (c *cluster) stopWithLaggard(s *host) {
-	if c.crash(s, false); !c.commits(progressLimit) {
+	c.crash(s, false)
+	if !c.commits(progressLimit) {
 		c.fail("endless wait: no write commits without %d", s.id)
 	}
 	for _, s := range c.servers {
@@ -168,7 +169,8 @@ func TestUnfinishedRestoreJoinsOnlyAClusterWithItsData(t *testing.T) {
 				c.start(other)
 			}
 			c.awaitLeader()
-			if s.restore, s.join = "", true; others != "start empty" {
+			s.restore, s.join = "", true
+			if others != "start empty" {
 				c.settle()
 				return
 			}
@@ -176,7 +178,8 @@ func TestUnfinishedRestoreJoinsOnlyAClusterWithItsData(t *testing.T) {
 			for range 2 {
 				s.halted = nil
 				c.start(s)
-				if c.run(noticeLimit); s.halted == nil || !strings.Contains(s.halted.Error(), adviceUnfinished) {
+				c.run(noticeLimit)
+				if s.halted == nil || !strings.Contains(s.halted.Error(), adviceUnfinished) {
 					c.fail("forgotten restore: server 1 does not refuse the empty cluster")
 				}
 			}
@@ -190,7 +193,8 @@ func TestRestoreDoesNotJoinTheOldCluster(t *testing.T) {
 		c.empty(s)
 		c.servers, c.others, s.restore = without(c.servers, s), []*host{s}, b.file
 		c.start(s)
-		if c.run(noticeLimit); s.halted == nil || !strings.Contains(s.halted.Error(), "to rejoin it, leave out Restore") {
+		c.run(noticeLimit)
+		if s.halted == nil || !strings.Contains(s.halted.Error(), "to rejoin it, leave out Restore") {
 			c.fail("forgotten restore: server 3 does not stop")
 		}
 		c.servers, c.others, s.restore, s.halted = append(c.servers, s), nil, "", nil
@@ -218,7 +222,8 @@ func TestCopyFromBeforeTheBootstrapRecovers(t *testing.T) {
 		c.restoreCopy(s, early)
 		c.start(s)
 		c.start(c.find(3))
-		if c.run(noticeLimit); s.Status().Recovery.Reason != recovery.EmptyStorage {
+		c.run(noticeLimit)
+		if s.Status().Recovery.Reason != recovery.EmptyStorage {
 			c.fail("lost write: server 2 passes for one that has never voted")
 		}
 		c.settle()
@@ -271,7 +276,8 @@ func TestRestartOrChownKeepsTheAdmission(t *testing.T) {
 		for _, c.assumeRollback = range []bool{false, true} {
 			c.crash(s, false)
 			touch(c.t, s.dir)
-			if c.settle(); c.report(s).Admitted != admitted {
+			c.settle()
+			if c.report(s).Admitted != admitted {
 				c.fail("server 1 was admitted at %v, and again at %v", admitted, c.report(s).Admitted)
 			}
 		}
@@ -290,10 +296,12 @@ func TestAcceptedLossWaitsForServersThatAreAboutToConnect(t *testing.T) {
 			c.assumeRollback = false
 			lagging.AcceptLoss()
 			c.run(2 * recovery.DialTime)
-			if c.wipe(emptied); !onPeer {
+			c.wipe(emptied)
+			if !onPeer {
 				emptied.AcceptLoss()
 			}
-			if c.run(recovery.DialTime * 3 / 4); emptied.Status().Recovery.Phase != node.PhaseSurvey {
+			c.run(recovery.DialTime * 3 / 4)
+			if emptied.Status().Recovery.Phase != node.PhaseSurvey {
 				c.fail("lost write: server 2 has given up the writes of server 1")
 			}
 			c.start(complete)
@@ -364,7 +372,8 @@ func TestAcceptLossOnASurvivorThatWasCatchingUp(t *testing.T) {
 		c.start(survivor)
 		emptied.damaged = true
 		c.wipe(emptied)
-		if c.run(noticeLimit); !c.acceptLoss() {
+		c.run(noticeLimit)
+		if !c.acceptLoss() {
 			c.fail("no advice: server %d waits", emptied.id)
 		}
 		c.mustServe("AcceptLoss")

@@ -115,7 +115,8 @@ func (c *cluster) endFaults() {
 	for _, s := range c.running() {
 		s.disk.writesUntilFailure.Store(0)
 		s.disk.nearlyFull.Store(false)
-		if s.machine.resume(); s.disk.full.Load() {
+		s.machine.resume()
+		if s.disk.full.Load() {
 			c.crash(s, false)
 		}
 	}
@@ -163,7 +164,8 @@ func (c *cluster) settle() {
 		s.intact = true
 		c.checker.mu.Unlock()
 	}
-	if c.checkKept(h); c.weakened != linearizable {
+	c.checkKept(h)
+	if c.weakened != linearizable {
 		c.checker.mu.Lock()
 		*c.main = ledger{longest: h, seen: len(converged), epoch: c.main.epoch + 1}
 		c.checker.mu.Unlock()

@@ -85,7 +85,8 @@ func NewRecorder(servers int) *Recorder {
 func (r *Recorder) SetOperation(clerk int64, op int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.currentOp[clerk] = op; op < 0 {
+	r.currentOp[clerk] = op
+	if op < 0 {
 		delete(r.currentOp, clerk)
 	}
 }

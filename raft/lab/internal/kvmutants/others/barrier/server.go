@@ -101,7 +101,8 @@ func (kv *KVServer) Read(args *ReadArgs, reply *Reply) {
 	}
 	kv.mark.Unlock()
 	<-p.ready
-	if reply.Err = p.err; p.err == OK {
+	reply.Err = p.err
+	if p.err == OK {
 		kv.mu.RLock()
 		defer kv.mu.RUnlock()
 		reply.Value = kv.table[args.Key]

@@ -30,7 +30,8 @@ func (ck *Clerk) ask(method int, arg ...string) string {
 		if ok && reply.Ok {
 			return reply.Value
 		}
-		if ck.next = rand.Intn(len(ck.servers)); !ok || reply.Leader < 0 {
+		ck.next = rand.Intn(len(ck.servers))
+		if !ok || reply.Leader < 0 {
 			time.Sleep(20 * time.Millisecond)
 		}
 	}

@@ -49,7 +49,8 @@ func (p *pipe) write(b []byte) (int, error) {
 		return 0, EPIPE
 	}
 	wasEmpty := len(p.buffer) == 0
-	if p.buffer = append(p.buffer, b...); wasEmpty && len(b) > 0 {
+	p.buffer = append(p.buffer, b...)
+	if wasEmpty && len(b) > 0 {
 		p.readable.Unlock()
 	}
 	return len(b), nil
@@ -59,7 +60,8 @@ func (p *pipe) close(fd int) error {
 	if fd%2 == 0 {
 		p.readClosed = true
 	} else if !p.writeClosed {
-		if p.writeClosed = true; len(p.buffer) == 0 {
+		p.writeClosed = true
+		if len(p.buffer) == 0 {
 			p.readable.Unlock()
 		}
 	}
