@@ -44,7 +44,8 @@ func eachScenario(t *testing.T, voters, empty int, test func(t *testing.T, s *sc
 	if tier.Enabled("nightly") {
 		seeds = 200
 	}
-	for seed := range seeds {
+	first := (tier.Seed(t) - 1) * seeds
+	for seed := first; seed < first+seeds; seed++ {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			s := &scenario{t: t, random: rand.New(rand.NewPCG(seed, 0)), cores: map[ID]*Core{},
 				leaders:   map[uint64]ID{},

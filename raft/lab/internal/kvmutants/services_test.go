@@ -49,9 +49,9 @@ func TestServices(t *testing.T) {
 	}
 	programs, err := Build(t.Context(), "../../../..", t.TempDir(), slices.Concat(bugs, variants))
 	must.Succeed(t, err)
-	run := func(s Service, tests string, count int) []builder.Result {
+	run := func(s Service, tests string, first uint64, count int) []builder.Result {
 		report, err := builder.Run(t.Context(), programs[s.Name], builder.Options{Run: tests, Cases: s.Cases(),
-			Seed: *firstFlag, Count: count, Parallel: runtime.NumCPU()})
+			Seed: first, Count: count, Parallel: runtime.NumCPU()})
 		if err != nil {
 			t.Errorf("%s: %v", s.Name, err)
 			return nil
@@ -61,7 +61,7 @@ func TestServices(t *testing.T) {
 	runs, caught, named := 0, 0, 0
 	for _, s := range bugs {
 		was, right := caught, 0
-		for _, r := range run(s, "^Test"+s.Test+"$", seeds) {
+		for _, r := range run(s, "^Test"+s.Test+"$", *firstFlag, seeds) {
 			runs++
 			if r.Verdict != suite.Failed {
 				continue
@@ -97,7 +97,7 @@ func TestServices(t *testing.T) {
 		seeds = 1 // a correct service runs many tests, and each to its end
 	}
 	for _, s := range variants {
-		for _, r := range run(s, *inFlag, seeds) {
+		for _, r := range run(s, *inFlag, *firstFlag+tier.Seed(t)-1, seeds) {
 			if r.Verdict != suite.Passed {
 				t.Errorf("%s: %s", s.Name, r.Text(""))
 			}

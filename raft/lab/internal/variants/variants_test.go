@@ -83,12 +83,14 @@ func TestCorrect(t *testing.T) {
 		}
 	}
 	tests, seeds := cmp.Or(*inFlag, strings.Join(names, "|")), *seedsFlag
+	first := tier.Seed(t)
+	firstBusy := suite.FirstLate + 3*(first-1) // every third of the later seeds has no delays
 	for _, v := range append(chosen, Variant{Name: mutants.Textbook}) {
-		pass(t, v, programs[v.Name], builder.Options{Run: tests, Seed: suite.FirstLate, Count: (seeds + 1) / 2})
+		pass(t, v, programs[v.Name], builder.Options{Run: tests, Seed: firstBusy, Count: (seeds + 1) / 2})
 		if seeds > 1 {
-			pass(t, v, programs[v.Name], builder.Options{Run: tests, Seed: 1, Count: seeds / 2})
+			pass(t, v, programs[v.Name], builder.Options{Run: tests, Seed: first, Count: seeds / 2})
 		}
 		scenarios := suite.Scenarios(textbook.Make).Cases()
-		pass(t, v, programs[v.Name], builder.Options{Cases: scenarios, Run: "Scene", Seed: 1, Count: 2 * seeds})
+		pass(t, v, programs[v.Name], builder.Options{Cases: scenarios, Run: "Scene", Seed: first, Count: 2 * seeds})
 	}
 }

@@ -169,7 +169,7 @@ func TestNoWrongAnswerOfTheServicePasses(t *testing.T) {
 		kinds := append(g.Kinds, rules.Panicked, rules.Timeout, "")
 		for _, a := range serviceAnswers[i] {
 			if a.rules == nil {
-				for _, r := range run(a.name, serviceTestsToPass, 1, 1) {
+				for _, r := range run(a.name, serviceTestsToPass, tier.Seed(t), 1) {
 					if r.Verdict != suite.Passed {
 						t.Errorf("%s fails in %s (seed %d):\n%s", a.name, r.Test, r.Seed, r.Text(""))
 					}

@@ -137,7 +137,7 @@ func TestHabitsAreCorrect(t *testing.T) {
 	programs, err := Build(t.Context(), "../../../..", t.TempDir(), all)
 	must.Succeed(t, err)
 	for _, m := range all {
-		options := builder.Options{Run: "Backup|Persist2|SnapshotInstallCrash", Seed: 1, Count: 1, Parallel: 1}
+		options := builder.Options{Run: "Backup|Persist2|SnapshotInstallCrash", Seed: tier.Seed(t), Count: 1, Parallel: 1}
 		report, err := builder.Run(t.Context(), programs[m.Name], options)
 		must.Succeed(t, err)
 		if !report.Passed() || report.Found() {
