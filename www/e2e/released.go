@@ -21,6 +21,7 @@ import (
 //	origin-lab.json.gz    a browser's storage with work in the lab
 //	myraft.txtar          that work, saved as a file
 //	links.json            a link of each form
+//	class-link.txt        the link of a class, whose storage is in origin-teacher.json.gz and origin-student.json.gz
 //
 // A browser's storage consists of localStorage, the IndexedDB databases, and the OPFS files by path. Each object store
 // has its keyPath and its rows, as [key, value]. Bytes are in base64, and inside a row they are written as {base64}.

@@ -17,7 +17,9 @@ import (
 func TestReleasedRooms(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	for release, keys := range map[release]int{"8f2d2fd": 300, "eb58020": 320} {
+	// Each room has the numbered keys, two words, and the given number of other keys.
+	rooms := map[release]struct{ numbered, other int }{"8f2d2fd": {300, 0}, "eb58020": {320, 0}, "7aa63890": {320, 3}}
+	for release, keys := range rooms {
 		t.Run(string(release), func(t *testing.T) {
 			r := startRoom(t, browserOptions{})
 			r.browser.restore(r.server, release, "origin-room.json.gz")
@@ -31,13 +33,14 @@ func TestReleasedRooms(t *testing.T) {
 				t.Errorf("the room's link is %s, and was %s", is, link)
 			}
 			r.acked["café"], r.acked["colour"] = "Grüße, 你好, 👋", "green"
-			for n := range keys {
+			for n := range keys.numbered {
 				r.acked[fmt.Sprintf("key %03d", n)] = fmt.Sprintf("value %d", n)
 			}
 			delete(r.acked, "key 007")
 			r.waitAcked(tabs...)
-			if entries, err := tabs[0].entries(); err != nil || len(entries) != len(r.acked) {
-				t.Errorf("%d keys are there, want %d (%v)", len(entries), len(r.acked), err)
+			want := len(r.acked) + keys.other
+			if entries, err := tabs[0].entries(); err != nil || len(entries) != want {
+				t.Errorf("%d keys are there, want %d (%v)", len(entries), want, err)
 			}
 			r.put(tabs[1], "key 007", "new")
 			r.waitAcked(tabs...)
@@ -45,17 +48,19 @@ func TestReleasedRooms(t *testing.T) {
 	}
 }
 
-// A student's work from a released version loads from the browser's storage, from a link and from a saved file, and
-// still compiles. The stored result of a failed test is kept. Old links to lessons, scenarios and puzzles still work.
+// A student's work from a released version loads from the browser's storage and from a saved file, and still compiles.
+// The stored result of a failed test is kept.
 func TestReleasedLab(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	const r release = "eb58020"
+	for _, r := range []release{"eb58020", "7aa63890"} {
+		t.Run(string(r), func(t *testing.T) { checkReleasedLab(t, r) })
+	}
+}
+
+func checkReleasedLab(t *testing.T, r release) {
 	s, b := startServer(t), startBrowser(t, browserOptions{})
 	b.restore(s, r, "origin-lab.json.gz")
-	work := r.read(t, "myraft.txtar")
-	var links map[string]string
-	must.Succeed(t, json.Unmarshal([]byte(r.read(t, "links.json")), &links))
 	var stored struct {
 		Databases []struct {
 			Stores struct {
@@ -82,6 +87,23 @@ func TestReleasedLab(t *testing.T) {
 	waitText(t, tb, "#test-InitialElection2A", "failed", spreadTimeout)
 	tb.close()
 
+	file := filepath.Join("testdata", "released", string(r), "myraft.txtar")
+	out, _ := exec.Command(program(t), "lab", "run", "-run", "InitialElection2A", "-seed", "7", file).CombinedOutput()
+	if !contains(string(out), "there should be one leader") {
+		t.Errorf("the saved Raft does not run as it did:\n%s", out)
+	}
+}
+
+// Old links to a student's work, lessons, scenarios and puzzles still work.
+func TestReleasedLinks(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	const r release = "eb58020"
+	s, b := startServer(t), startBrowser(t, browserOptions{})
+	b.restore(s, r, "origin-lab.json.gz")
+	work := r.read(t, "myraft.txtar")
+	var links map[string]string
+	must.Succeed(t, json.Unmarshal([]byte(r.read(t, "links.json")), &links))
 	for name, shows := range map[string][2]string{
 		"lab, whole work":        {"tabraft-header", ""},
 		"lab, a test and a seed": {"[data-debug] #test-InitialElection2A h3", "one leader"},
@@ -108,10 +130,26 @@ func TestReleasedLab(t *testing.T) {
 			waitTrue(t, tb, "the work of the link", loadTimeout, fmt.Sprintf("lab.save().trim() === %q", work))
 		})
 	}
+}
 
-	file := filepath.Join("testdata", "released", string(r), "myraft.txtar")
-	out, _ := exec.Command(program(t), "lab", "run", "-run", "InitialElection2A", "-seed", "7", file).CombinedOutput()
-	if !contains(string(out), "there should be one leader") {
-		t.Errorf("the saved Raft does not run as it did:\n%s", out)
+// The browsers of a teacher and of a student reopen the same class, and the student is the same person.
+func TestReleasedClass(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	const r release = "7aa63890"
+	s := startServer(t)
+	teachers, students := startBrowser(t, browserOptions{}), startBrowser(t, browserOptions{})
+	teachers.restore(s, r, "origin-teacher.json.gz")
+	students.restore(s, r, "origin-student.json.gz")
+	teacher, link := teachers.openClass(s.url)
+	if want := s.link(r.read(t, "class-link.txt")); link != want {
+		t.Errorf("the class's link is %s, and was %s", link, want)
 	}
+	stored := waitBoard(t, teacher, "the stored student", loadTimeout, func(people []boardRow) bool {
+		return len(people) == 1 && people[0].Name == "Zoë"
+	})
+	students.open(s.url + "learn/")
+	waitBoard(t, teacher, "the student to return", loadTimeout, func(people []boardRow) bool {
+		return len(people) == 1 && people[0].ID == stored[0].ID && people[0].Here
+	})
 }
