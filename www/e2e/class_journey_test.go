@@ -11,20 +11,26 @@ import (
 )
 
 // clickText clicks, with the mouse, the visible element that matches a selector and whose text begins with the given
-// one. It waits until there is such an element, and nothing covers it.
+// one.
 func (tb *tab) clickText(selector, text string) {
+	tb.t.Helper()
+	tb.click(tb.waitClickable(selector, text))
+}
+
+// waitClickable waits until there is such an element, and nothing covers it. It returns a selector for it alone.
+func (tb *tab) waitClickable(selector, text string) string {
 	tb.t.Helper()
 	waitTrue(tb.t, tb, fmt.Sprintf("%q to be clickable", text), labBuildTimeout, fmt.Sprintf(`(() => {
 		for (const old of document.querySelectorAll("[data-click]")) old.removeAttribute("data-click");
 		const found = [...document.querySelectorAll(%q)]
-			.find((e) => e.checkVisibility() && !e.disabled && e.textContent.startsWith(%q));
+			.find((e) => e.checkVisibility() && !e.disabled && e.textContent.trim().startsWith(%q));
 		if (!found) return "there is none";
 		found.scrollIntoView({ block: "nearest" });
 		const box = found.getBoundingClientRect();
 		const top = document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2);
 		return found.contains(top) ? found.toggleAttribute("data-click", true) : "covered by " + top?.outerHTML;
 	})()`, selector, text))
-	tb.click("[data-click]")
+	return "[data-click]"
 }
 
 // chooseActivity selects an activity on the teacher's page with the arrow keys. name is the beginning of its name.

@@ -19,7 +19,7 @@ func TestJourneyOfAStudent(t *testing.T) {
 	t.Parallel()
 	b := startBrowser(t, browserOptions{})
 	tb := b.openLab(staticFiles(t))
-	tb.clickLabeled(".path button", "Use the skeleton")
+	tb.clickText(".path button", "Use the skeleton")
 	waitText(t, tb, ".task", "Part A: leader election", loadTimeout)
 
 	// The first draft has a field that Go does not send.
@@ -31,26 +31,26 @@ func TestJourneyOfAStudent(t *testing.T) {
 	waitText(t, tb, ".chain", "declares", labBuildTimeout)
 	tb.waitInEditor(".cm-line.current", "voteGranted")
 	wantReadable(t, tb, "lower-case field")
-	tb.clickLabeled("lab-test:not([hidden]) button", "← All tests")
+	tb.clickText("lab-test:not([hidden]) button", "← All tests")
 
 	tb.pasteIntoEditor(raft)
 	tb.pressCtrlEnter()
-	tb.clickLabeled("button.next", "Next: part B")
+	tb.clickText("button.next", "Next: part B")
 	waitText(t, tb, ".task", "Part B: log replication", loadTimeout)
 	waitTrue(t, tb, "no card of part A", loadTimeout, `!document.querySelector("lab-test:not([hidden])")`)
 	tb.openPart("Database")
 	tb.openPart("Shards")
-	tb.clickLabeled(".chapters button", "Raft")
-	tb.clickLabeled(".parts .segments button", "Part B")
-	tb.clickLabeled("lab-tests .start button.run", "Run")
-	tb.waitVisible(".in-tabs button", "Run it in tabs")
-	host := b.adopt(newTab(t, b.pages, func() { tb.clickLabeled(".in-tabs button", "Run it in tabs") }))
+	tb.clickText(".chapters button", "Raft")
+	tb.clickText(".parts .segments button", "Part B")
+	tb.clickText("lab-tests .start button.run", "Run")
+	inTabs := tb.waitClickable(".in-tabs button", "Run it in tabs")
+	host := b.adopt(newTab(t, b.pages, func() { tb.click(inTabs) }))
 
 	closeLeaderOfOwnRaft(t, host)
 
 	// The service's Clerk does not fail over yet, and the page shows where to go on.
 	tb.front()
-	tb.clickLabeled(".chapters button", "Database")
+	tb.clickText(".chapters button", "Database")
 	waitText(t, tb, ".path", "Gap 10: Find the leader", loadTimeout)
 	tb.press("ck.leader = (ck.leader + 1) % len(ck.servers)")
 	tb.pressCtrlEnter()
@@ -69,8 +69,8 @@ func closeLeaderOfOwnRaft(t *testing.T, host *tab) {
 	tabs := []*tab{host}
 	for _, seat := range []string{"S1", "S2"} {
 		host.front()
-		host.clickLabeled("lab-seat summary", seat)
-		moved := b.adopt(newTab(t, b.pages, func() { host.clickLabeled("lab-seat [open] button", "Move to a new tab") }))
+		host.clickText("lab-seat summary", seat)
+		moved := b.adopt(newTab(t, b.pages, func() { host.clickText("lab-seat [open] button", "Move to a new tab") }))
 		moved.front()
 		for _, words := range []string{seat, "forgot everything", "Part C"} {
 			waitText(t, moved, "section.trouble", words, labBuildTimeout)
@@ -124,29 +124,9 @@ func (tb *tab) enterUntilDrawn(command string, n int) {
 // openPart looks at another part of the lab, and closes its introduction.
 func (tb *tab) openPart(title string) {
 	tb.t.Helper()
-	tb.clickLabeled(".chapters button", title)
-	tb.clickLabeled("dialog.part-dialog button", "Go to the code")
+	tb.clickText(".chapters button", title)
+	tb.clickText("dialog.part-dialog button", "Go to the code")
 	waitText(tb.t, tb, ".chapters [aria-current]", title, loadTimeout)
-}
-
-// waitVisible waits for a visible element that matches a selector and whose text begins with a label. It returns a
-// selector for that element alone.
-func (tb *tab) waitVisible(selector, label string) string {
-	tb.t.Helper()
-	waitTrue(tb.t, tb, "the control "+label, labBuildTimeout, fmt.Sprintf(`(() => {
-		document.querySelector("[data-found]")?.removeAttribute("data-found");
-		const found = [...document.querySelectorAll(%q)]
-			.find((e) => e.checkVisibility() && !e.disabled && e.textContent.trim().startsWith(%q));
-		found?.toggleAttribute("data-found", true);
-		found?.scrollIntoView({ block: "nearest" });
-		return found !== undefined;
-	})()`, selector, label))
-	return "[data-found]"
-}
-
-func (tb *tab) clickLabeled(selector, label string) {
-	tb.t.Helper()
-	tb.click(tb.waitVisible(selector, label))
 }
 
 // pasteIntoEditor replaces the text of the open file.
