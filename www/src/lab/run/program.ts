@@ -269,7 +269,8 @@ export class Program {
     const declaration = run.declaration || changes ? undefined : await this.#causeOf(result);
     if (declaration) return this.record({ ...run, declaration }, changes, signal, until);
     const again = result && describe(result, !changes);
-    const { recording, spins } = again?.story ?? {};
+    const recording = again?.story?.recording,
+      spins = again?.story?.spins;
     if (spins) return notRecorded(`the loop at ${spins.file}:${spins.line} spins, and needs a time.Sleep`);
     if (until && !recording) return this.record(run, changes, signal, 0); // the replay may fail later
     if (!recording || hasProblem(again) !== hasProblem(run) || (run.course === "failed" && again.beyond))
