@@ -63,7 +63,7 @@ var (
 	errBadCheckpoint = errors.New("the database's checkpoint is damaged, or of a newer tabraft: check that the state " +
 		"machine returns the bytes that it got, or move the database away to have it rebuilt")
 	errForeignDatabase = errors.New("the database belongs to another cluster, and may be the last copy of its data: " +
-		"correct the path, or move the database away to have it rebuilt")
+		"correct the path, or move the database away and keep it, because the new one gets only this cluster's data")
 	errUsedDatabase = errors.New("the state machine must have a new database, because its state would be replaced")
 	errDiskInline   = errors.New("a DiskMachine needs package server or node.StartConcurrent")
 )

@@ -68,7 +68,8 @@ func (s *Server) logEvent(e node.Event) {
 		if e.Err == nil {
 			s.log.Info("resuming with the database", "index", e.Index)
 		} else {
-			s.log.Warn("the database will be rebuilt from the log", "reason", e.Err)
+			s.log.Warn("the database will be rebuilt from the log, unless it turns out to be another cluster's",
+				"reason", e.Err)
 		}
 	case node.EventExpired:
 		s.log.Warn("removing a server that was away for too long", "server", uint64(e.Peer))
@@ -106,7 +107,7 @@ func (s *Server) logSlowApply(e node.Event) {
 		s.log.Warn("handing leadership over, because the state machine is behind", "server", uint64(e.Peer))
 	default:
 		s.log.Warn("commands and reads at this server wait: find out what Apply waits for, which may be Snapshot, "+
-			"Restore or a View, or restart the server", "index", e.Index, "error", e.Err)
+			"Restore or a View. A backlog clears by itself; otherwise restart the server", "index", e.Index, "error", e.Err)
 	}
 }
 
