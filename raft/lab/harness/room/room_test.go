@@ -16,6 +16,7 @@ import (
 	"tabraft/raft/lab/raftapi"
 	"tabraft/raft/lab/service/kvraft"
 	kvraft1 "tabraft/raft/lab/service/kvraft1"
+	"tabraft/raft/lab/tester"
 	"tabraft/raft/lab/textbook"
 	"tabraft/raft/testkit/must"
 )
@@ -421,6 +422,30 @@ func TestService(t *testing.T) {
 	if err := other.restore([]byte("{")); err == nil {
 		t.Error("a snapshot that is none is taken")
 	}
+}
+
+func TestCommandWithoutCommandValidIsAProblem(t *testing.T) {
+	var s stateMachine
+	s.apply(raftapi.ApplyMsg{CommandIndex: 1, Command: "hello"})
+	if _, problem := s.view(); !strings.Contains(problem, "without CommandValid") {
+		t.Errorf("problem %q", problem)
+	}
+}
+
+// withEmptySnapshot is a Raft before part D.
+type withEmptySnapshot struct{ raftapi.Raft }
+
+func (withEmptySnapshot) Snapshot(int, []byte) {}
+
+func TestSnapshotThatIsNotSavedFails(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		rf := &bareRaft{Raft: withEmptySnapshot{}, form: tester.Form{Snapshots: true}}
+		rf.service.apply(raftapi.ApplyMsg{CommandValid: true, CommandIndex: 1, Command: "hello"})
+		s := &Server{program: rf, persister: tester.NewPersister(nil, nil, nil)}
+		if _, err := s.Snapshot(); err != ErrNotSaved {
+			t.Errorf("the error is %v", err)
+		}
+	})
 }
 
 // GetState cannot tell a candidate from a follower, so the digest infers the role from the server's messages.

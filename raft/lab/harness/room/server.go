@@ -31,6 +31,7 @@ var (
 	ErrCommand     = errors.New("a command must have 1 to 4096 bytes")
 	ErrNoSnapshots = errors.New("this Raft has no Snapshot method")
 	ErrNothing     = errors.New("nothing has been applied since the last snapshot")
+	ErrNotSaved    = errors.New("your Snapshot has not saved the snapshot in the Persister, which is part D of the lab")
 	ErrDatabase    = errors.New("this room runs a database: use get, put or append")
 	ErrKey         = errors.New("the key must not be empty, and key and value together must fit in 4096 bytes")
 	ErrNoDatabase  = errors.New("this room runs a Raft without a database")
@@ -223,14 +224,23 @@ func (s *Server) Start(command string) (index, term int, leader bool, err error)
 	return index, term, leader, nil
 }
 
-// Snapshot passes a snapshot of the state machine to a bare Raft, and blocks until the Raft's Snapshot returns. It
+// Snapshot passes a snapshot of the state machine to a bare Raft, and blocks until the Raft has saved it. It
 // returns the snapshot's index.
 func (s *Server) Snapshot() (int, error) {
 	rf, ok := s.program.(*bareRaft)
 	if !ok {
 		return 0, ErrDatabase
 	}
-	return rf.takeSnapshot(s.persister.ReadSnapshot())
+	index, err := rf.takeSnapshot(s.persister.ReadSnapshot())
+	if err != nil {
+		return 0, err
+	}
+	for began := time.Now(); time.Since(began) < blockedAfter; time.Sleep(pollInterval) { // a Raft may save it later
+		if saved, err := decodeSnapshot(s.persister.ReadSnapshot()); err == nil && saved.Index >= index {
+			return index, nil
+		}
+	}
+	return 0, ErrNotSaved
 }
 
 // Ask runs an operation through the student's Clerk. It blocks until the operation, and all operations queued before

@@ -69,6 +69,8 @@ func (s *stateMachine) apply(m raftapi.ApplyMsg) {
 			s.Recent = slices.Delete(s.Recent, 0, len(s.Recent)-recentKept+1)
 		}
 		s.Recent = append(s.Recent, Applied{m.CommandIndex, text})
+	case m.CommandIndex == s.Index+1 && m.Command != nil:
+		s.complain("index %d was sent on applyCh without CommandValid: true, so it was ignored", m.CommandIndex)
 	}
 }
 

@@ -20,6 +20,8 @@ export function advise(model: RoomModel): Advice {
   const details = (model.own?.raft?.complaints ?? []).join("\n");
   const starting = startupAdvice(model, state);
   if (starting) return { details, ...starting };
+  const hanging = hangingAdvice(model, state);
+  if (hanging) return { details, ...hanging };
   const fault = faultAdvice(model, state),
     pending = pendingText(model, state, Date.now()),
     forgotten = forgottenText(model, state);
@@ -27,6 +29,16 @@ export function advise(model: RoomModel): Advice {
   const advice: Advice = fault ?? (pending ? { text: "" } : withoutFault(model, state));
   if (!pending && !forgotten) return { details, ...advice };
   return { details, ...advice, text: sentences(forgotten, pending, advice.text), tone: "warning" };
+}
+
+/** Reports servers whose GetState does not return. Their last role and term are no longer true. */
+function hangingAdvice(model: RoomModel, state: RoomState): Advice | undefined {
+  const hanging = [...model.seats.keys()].filter((seat) => raftOf(state, seat)?.blocked);
+  if (hanging.length === 0) return undefined;
+  const text =
+    `GetState does not return on ${servers(hanging)}, most likely because a goroutine keeps the lock while it waits, ` +
+    "or locks it twice. Run the tests in the lab: their debugger shows who holds a lock.";
+  return { text, tone: "failed" };
 }
 
 /** Says which servers have lost their state in a restart, or returns "". */

@@ -383,3 +383,9 @@ test("a stopped server keeps its commands, and one that has not persisted says t
   assert.deepEqual(drawn(model), [both, both, "a missing, b missing"]);
   assert.match(advise(model).text, /^S2 restarted without having persisted anything.*Part C of the lab fixes this/);
 });
+
+test("a server that hangs is reported in place of its last role", () => {
+  const { model } = setUp([applied(true, [], { blocked: true }), applied(false, []), vacant]);
+  assert.match(advise(model).text, /^GetState does not return on S0/);
+  assert.doesNotMatch(advise(model).text, /leads/);
+});
