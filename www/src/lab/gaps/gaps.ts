@@ -325,6 +325,7 @@ export class Gaps {
    * call, or can violate the reported rule.
    */
   blamed({ test, shown, broken, service }: TestRuns): Gap | undefined {
+    if (shown?.declaration) return undefined; // a lower-case field is the cause
     const { wrong } = this,
       enclosing = shown?.code && !shown.finding?.certain && this.#list.at(shown.code);
     // Raft tests run no service code, and any service fails on a Raft that does not replicate.
