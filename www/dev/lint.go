@@ -108,7 +108,8 @@ func lintOtherBuilds(sh *shell) error {
 		// The modules for the other Raft libraries in the benchmark are not linted, because that would compile all
 		// their dependencies.
 		sh.in("raft/bench").check("go", "vet", "./..."),
-		sh.in("raft/bench/load").check("go", "vet", "./..."))
+		sh.in("raft/bench/load").check("go", "vet", "./..."),
+		sh.in("raft/server/example/tickets").check("go", "vet", "./..."))
 }
 
 // followUpErrors matches the follow-up errors that every analyzer prints for every package after one compile error.
