@@ -90,6 +90,8 @@ test("after a detour, the tour says how to get back to its step", () => {
     [{ writes: 1, cut: "C" }, "3 Heal the partition"],
     [{ ...afterElection, writes: 1 }, "3 Close the leader's tab"],
   );
+  walk("missed", [{ writes: 2, servers: "AB" }, "6 Open one more tab"]);
+  walk("begun", [{ servers: "AB", closed: "B", leader: "" }, "1 Bring B back"]);
   walk("failover", [{ writes: 2, cut: "C" }, "6 Heal the partition"], [{ writes: 2 }, "6 Cut off the leader"]);
 });
 

@@ -76,7 +76,7 @@ export function advance(stage: Stage, scene: Scene): Stage {
 /** Returns the step to show, or undefined while an election or a start leaves open which one it is. */
 export function stepOf(stage: Exclude<Stage, "seen">, scene: Scene): Step | undefined {
   const { state } = scene,
-    number = { begun: 2, sent: 3, missed: 5, failover: 6, cut: 6 }[stage],
+    number = { begun: state.quorum.voters < minVoters ? 1 : 2, sent: 3, missed: 5, failover: 6, cut: 6 }[stage],
     partition = partitionOf(state),
     [absent] = absentVoters(state);
   if (state.role === "stopped" || state.role === "joining" || state.role === "learner") return undefined;
@@ -85,7 +85,7 @@ export function stepOf(stage: Exclude<Stage, "seen">, scene: Scene): Step | unde
     return reopen(number, absent, "Too few servers are left for a majority, so nothing can be committed.");
   if (!hasQuorum(state)) return undefined;
   if (stage === "cut") return closingWords;
-  if (state.quorum.voters < minVoters) return openTabs(state);
+  if (state.quorum.voters < minVoters) return openTabs(number, state);
   if (stage === "begun") return firstWrite(state);
   if (stage === "sent" && absent) return afterClosing(scene, absent);
   if (stage === "sent") return closeLeader(scene);
@@ -93,9 +93,9 @@ export function stepOf(stage: Exclude<Stage, "seen">, scene: Scene): Step | unde
   return absent ? reopen(number, absent, `The next step needs all ${state.quorum.voters} servers.`) : cutLeader(scene);
 }
 
-function openTabs({ quorum: { voters } }: State): Step {
+function openTabs(number: number, { quorum: { voters } }: State): Step {
   return {
-    number: 1,
+    number,
     title: voters === 1 ? "Open two more tabs" : "Open one more tab",
     text: "Each tab is a server with its own log. With three servers, the cluster survives the loss of any one.",
     action: { kind: "open" },
@@ -125,8 +125,10 @@ function closeLeader({ state }: Scene): Step {
 
 function afterClosing({ state }: Scene, absent: Member): Step {
   const closed = closedLeader(state);
-  if (!closed)
-    return reopen(3, absent, `${absent.name} is gone, but ${leaderName(state)} still leads. Close that one next.`);
+  if (!closed) {
+    const advice = "Bring it back before you close the leader, so that a majority remains.";
+    return reopen(3, absent, `${leaderName(state)} leads, and ${absent.name} is gone. ${advice}`);
+  }
   return {
     number: 4,
     title: "Write again",
