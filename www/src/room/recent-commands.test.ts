@@ -102,3 +102,8 @@ test("a stopped server keeps its commands, and another cluster has none of them"
   assert.equal((await tab.show({ role: "stopped", lastIndex: 1 }))[0], "x = 1 committed");
   assert.deepEqual(await tab.show({ cluster: "2" }), everywhere(""));
 });
+
+test("a cas is worded as a condition, because a committed one may have changed nothing", async () => {
+  const tab = Object.assign(new Tab(), { log: ["cas color: red -> blue"] });
+  assert.deepEqual(await tab.show({}), everywhere("if color is red: blue committed"));
+});

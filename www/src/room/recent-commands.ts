@@ -49,7 +49,7 @@ export class RecentCommands {
   /** Returns the commands to draw beside a member. */
   of(id: string): ShownCommand[] {
     const logged = this.#commands.map((command) => ({
-      text: command.text.replace(/^put /, ""),
+      text: shortText(command.text),
       mark: this.#marks.get(markKey(id, command)),
     }));
     const waiting = id === this.#self ? this.#notInLog() : [];
@@ -101,6 +101,11 @@ export const recentCommands = new RecentCommands();
 
 function isUserCommand({ kind, text }: LogEntry): boolean {
   return kind === "command" && userCommand.test(text);
+}
+
+/** Words a cas as a condition, because it is committed also if it changes nothing. */
+function shortText(text: string): string {
+  return text.replace(/^put /, "").replace(/^cas (.+?): (.+?) -> /, "if $1 is $2: ");
 }
 
 function markKey(member: string, { index, term }: LogEntry): string {

@@ -16,7 +16,7 @@ const picture: readonly [mark: string, meaning: string][] = [
   ["disc", "a server, with its term. The leader is solid"],
   ["dashed disc", "a candidate. Dotted: a pre-candidate. Gray: unreachable"],
   ["arc", "the time left until its election timeout"],
-  ["✓ ○ …", "its newest commands: committed, only stored, or waiting. Struck out: it lacks them"],
+  ["✓ ○ … ✕", "its newest commands: committed, only stored, waiting, or missing there"],
   ["line", "from a follower to its leader. Dotted: a vote"],
   ["● ○", "a heartbeat, and its answer"],
   ["▮", "an entry on its way to another log"],
