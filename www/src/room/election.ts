@@ -69,7 +69,7 @@ export class ElectionNarrator {
         `Votes: ${formatList(votes.map(name))} (${shareOf(votes, this.#voters)}). ` +
         (handover
           ? `The handover took ${duration(durationMs)}.`
-          : `Failover took ${duration(durationMs)}, as the winner counted from the old leader's last message.`),
+          : `Failover took ${duration(durationMs)} from the old leader's last message, by the winner's clock.`),
     };
   }
 }

@@ -57,7 +57,7 @@ test("a candidate's request to the closed leader is drawn as lost, and is not in
   ]);
   assert.deepEqual(lines.slice(2), [
     "90 Owl asks Fox whether it would vote for Owl in term 3. This only tests its chances, and binds nobody.",
-    "92 Fox would not vote for Owl.",
+    "92 Fox would not vote for Owl. That usually means that it still trusts a leader, or has a newer log or term.",
   ]);
   assert.equal(steps[2]!.lost.length, 1);
 });

@@ -198,6 +198,8 @@ class ReplayBuilder {
     if (type === "RequestVote") return ", and votes for itself";
     if (type === "RequestPreVote" && !this.steps.some(({ phase }) => phase === "Pre-vote"))
       return ". This only tests its chances, and binds nobody";
+    if (type === "RequestPreVoteReply" && rejected)
+      return ". That usually means that it still trusts a leader, or has a newer log or term";
     const isRival = term === this.#campaign.term && this.#campaign.candidates.has(sender) && group.length === 1;
     return type === "RequestVoteReply" && rejected && isRival ? ", because it has voted for itself in this term" : "";
   }
