@@ -46,7 +46,13 @@ export class Activities {
   sendTo(destination: string): void {
     for (const key of ["ask", "answer"]) if (this.room.broadcastValue(key)) this.room.broadcast(key, "");
     this.room.broadcast("go", destination);
+    this.#uncover();
     this.outcome.emit("");
+  }
+
+  /** Ends whatever would hide a new activity from the class. */
+  #uncover(): void {
+    if (this.paused) this.togglePause();
   }
 
   /** Where the teacher last sent the class, or "" if that was in an earlier session. */
@@ -149,6 +155,7 @@ export class Activities {
     // The explanation replaces the question's introduction.
     if (asked) room.broadcast("answer", JSON.stringify({ ...question, right, why }));
     room.broadcast("ask", asked ? "" : JSON.stringify({ ...question, about: known.text.slice(1).join(" ") }));
+    this.#uncover();
   }
 
   /** The current poll. */

@@ -240,3 +240,19 @@ test("the note about the lab counts the laptops that have it, and the students w
   assert.equal(noteFor({ Cleo: {} }), "1 student has no laptop, which the lab needs.");
   assert.equal(noteFor({}), "");
 });
+
+/** The teacher's actions that put something new in front of the class. */
+const newActivities: Record<string, (activities: Activities) => unknown> = {
+  send: (activities) => activities.sendTo("gap 1"),
+  poll: (activities) => activities.advancePoll(),
+  quiz: (activities) => activities.toggleQuiz(),
+};
+
+test("a poll, a quiz or sending the class ends a pause", async () => {
+  for (const [name, start] of Object.entries(newActivities)) {
+    const { activities } = classOf({ Ann: { place: "lesson 2" } });
+    activities.togglePause();
+    await start(activities);
+    assert.equal(activities.paused, false, name);
+  }
+});
