@@ -33,6 +33,8 @@ export class Activities {
   rules: Readonly<Record<string, string>> = {};
   /** Fires with the outcome of the teacher's last action. */
   readonly outcome = new Emitter<string>();
+  /** Fires when the class gets something new to look at: a destination, a poll, or its answer. */
+  readonly movedOn = new Emitter();
   /** The latest value of `current` that was defined. */
   #last: Activity | undefined;
 
@@ -53,6 +55,7 @@ export class Activities {
   /** Ends whatever would hide a new activity from the class. */
   #uncover(): void {
     if (this.paused) this.togglePause();
+    this.movedOn.emit();
   }
 
   /** Where the teacher last sent the class, or "" if that was in an earlier session. */

@@ -256,3 +256,14 @@ test("a poll, a quiz or sending the class ends a pause", async () => {
     assert.equal(activities.paused, false, name);
   }
 });
+
+test("a poll, a quiz or sending the class announces that the class has moved on, but a pause does not", async (t) => {
+  for (const [name, start] of Object.entries(newActivities)) {
+    const { activities } = classOf({ Ann: { place: "lesson 2" } });
+    const listener = t.mock.fn();
+    activities.movedOn.on(listener);
+    activities.togglePause();
+    await start(activities);
+    assert.equal(listener.mock.callCount(), 1, name);
+  }
+});

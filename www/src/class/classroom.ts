@@ -154,6 +154,11 @@ export class Classroom {
     );
   }
 
+  /** Ignores any reply to the last requestRun. */
+  cancelRunRequest(): void {
+    this.#runRequest = undefined;
+  }
+
   #receive(id: string, incarnation: string, payload: Uint8Array): void {
     if (payload.length === 1) {
       // A one-byte message is a request for the public key, from /join/.

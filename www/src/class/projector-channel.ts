@@ -5,8 +5,9 @@ import type { ProjectorState } from "./board";
 
 export const projectorChannel = "tabraft.projector";
 
-/** A message to the projector: its new state, or a test run to show until the teacher closes it. */
-export type ToProjector = { picture: ProjectorState } | { run: { title: string; story: Timeline } };
+/** A message to the projector: its new state, a test run to show, or the command to close that run. */
+export type ToProjector =
+  { picture: ProjectorState } | { run: { title: string; story: Timeline } } | { closeRun: true };
 
 /** A message from the projector: it has just opened, it has received a run, or it requests one that violated a rule. */
 export type ToTeacher = { opened: true } | { received: true } | { show: string };

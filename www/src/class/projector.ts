@@ -46,6 +46,7 @@ document.addEventListener("keydown", ({ key }) => {
 
 channel.onmessage = ({ data }: MessageEvent<ToProjector>) => {
   if ("picture" in data) draw(data.picture);
+  else if ("closeRun" in data) closeRun();
   else {
     ask({ received: true });
     openRun(data.run.title, data.run.story);

@@ -158,6 +158,14 @@ function showRun(rule: string): void {
   });
 }
 
+/** Takes the run off the projector, including one that is still on its way there. */
+function withdrawRun(): void {
+  room.cancelRunRequest();
+  pendingRun = undefined;
+  post({ closeRun: true });
+  showNotice("");
+}
+
 function openProjector(): void {
   const { availWidth, availHeight } = screen;
   window.open(at("class/projector/"), "tabraft-projector", `popup,width=${availWidth},height=${availHeight}`);
@@ -177,6 +185,7 @@ channel.onmessage = ({ data }: MessageEvent<ToTeacher>) => {
 board.begin(activities, showRun);
 room.changed.on(drawSoon);
 activities.outcome.on(showNotice);
+activities.movedOn.on(withdrawRun);
 setInterval(draw, redrawInterval);
 
 async function begin(): Promise<void> {
