@@ -304,6 +304,30 @@ test("a class learns of a failed test, a wrong case and a compile error, until t
   assert.equal(await failureWith("yes"), undefined);
 });
 
+test("a wrong case is reported to the class until a later run no longer has it", async () => {
+  const { model } = setUp(
+    ({ rows }, program) => (rows ? caseAnswers(program) : failed("vote-refused")),
+    undefined,
+    help,
+  );
+  const write = (vote: string) => model.files.write("election.go", given[0]!.text.replace("false", vote));
+  const run = async () => {
+    await model.runs.runPart();
+    await settle();
+    return failureOf(model)?.title;
+  };
+  for (const next of ["yes", "false"]) {
+    write("half");
+    assert.equal(await run(), "Gap 1 gets a case wrong");
+    write("half + 1");
+    model.gaps.go(2);
+    assert.equal(failureOf(model)?.title, "Gap 1 gets a case wrong");
+    model.gaps.go(1);
+    write(next);
+    assert.equal(await run(), "First fails");
+  }
+});
+
 test("a gap that passes its cases is not blamed for a failed test", async () => {
   const { model } = setUp(
     ({ rows }, program) => (rows ? caseAnswers(program) : failed("vote-refused")),

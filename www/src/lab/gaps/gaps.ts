@@ -202,7 +202,10 @@ export class Gaps {
     this.#checking.abort();
     this.#checking = new AbortController();
     const { signal } = this.#checking;
-    if (gaps.length === 0) return;
+    if (gaps.length === 0) {
+      this.#answers = new Map();
+      return;
+    }
     const answers = await program
       .rows(
         gaps.map(({ number }) => number),
@@ -265,10 +268,21 @@ export class Gaps {
     return this.#list.gaps.find((gap) => gap.number < number && needs.includes(gap.number) && this.#failingCase(gap));
   }
 
-  /** The first gap that fails one of its cases, if any. A service's gap does not count beside the Raft's files. */
-  get wrong(): Gap | undefined {
+  /** The unsolved gaps. A service's gap does not count beside the Raft's files. */
+  get #unsolved(): Gap[] {
     const gaps = this.#list.gaps.filter((gap) => ["", this.files.folder].includes(this.folderOf(gap)));
-    return gaps.find((gap) => !this.#isSolved(gap) && this.#failingCase(gap));
+    return gaps.filter((gap) => !this.#isSolved(gap));
+  }
+
+  /** The first gap that fails one of its cases, if any. */
+  get wrong(): Gap | undefined {
+    return this.#unsolved.find((gap) => this.#failingCase(gap));
+  }
+
+  /** The first case of an unsolved gap that failed in the last run, even if the gap has been edited since. */
+  get lastFailedCase(): { gap: Gap; row: Case } | undefined {
+    const results = this.#unsolved.flatMap((gap) => this.cases(gap).map((row) => ({ gap, row: row.previous ?? row })));
+    return results.find(({ row }) => row.right === false);
   }
 
   /** The one-line verdict while a gap fails its cases, or "". It takes precedence over any tests that pass. */

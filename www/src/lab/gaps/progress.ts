@@ -61,12 +61,12 @@ export function failureOf({ runs, gaps, builds }: Model): Failure | undefined {
   }
   const earlier = runs.all.filter(({ test }) => test.part < runs.part);
   const failed = [...runs.chosen, ...earlier].filter((test) => test.failed);
-  const { wrong } = gaps;
-  if (wrong) {
-    const row = gaps.cases(wrong).find(({ right }) => right === false)!;
+  const { lastFailedCase } = gaps;
+  if (lastFailedCase) {
+    const { gap, row } = lastFailedCase;
     const why = `${row.case} Expected: ${row.paper}. The code gives: ${row.you}.`;
     const finding = failed.map(({ shown }) => shown?.finding).find((found) => found?.certain);
-    return { title: `Gap ${wrong.number} gets a case wrong`, why, rule: finding?.rule ?? "" };
+    return { title: `Gap ${gap.number} gets a case wrong`, why, rule: finding?.rule ?? "" };
   }
   const test = failed.find((one) => !one.onlyFindings) ?? failed[0];
   if (!test?.shown) return undefined;
