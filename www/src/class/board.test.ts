@@ -233,11 +233,13 @@ test("a poll advances from the question to the answer, and ends when the class m
   assert.equal(activities.question, undefined);
 });
 
-test("the note about the lab counts the laptops that have it, and the students without one", () => {
+test("the note about the lab counts the laptops that have it, and names the students without one", () => {
   const noteFor = (students: Record<string, Record<string, string>>) => preloadText(classOf(students).room.people);
   const laptops = { Ann: { laptop: "yes", lab: "ready" }, Bob: { laptop: "yes" } };
   assert.equal(noteFor(laptops), "The lab is preloaded on 1 of 2 laptops.");
-  assert.equal(noteFor({ Cleo: {} }), "1 student has no laptop, which the lab needs.");
+  assert.equal(noteFor({ Cleo: {} }), "Cleo has no laptop, which the lab needs.");
+  const phones = Object.fromEntries([..."ABCDEFGHIJ"].map((name) => [name, {}]));
+  assert.equal(noteFor(phones), "A, B, C, D, E, F, G, H, and 2 more have no laptop, which the lab needs.");
   assert.equal(noteFor({}), "");
 });
 

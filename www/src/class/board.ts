@@ -47,6 +47,8 @@ const reloadGrace = 20_000;
 const minAnonymousGroup = 2;
 /** The maximum length of a Failure's title. */
 const maxTitleLength = 80;
+/** The maximum number of names in a sentence. */
+const maxListedNames = 8;
 
 /**
  * Returns the board's rows, sorted by name. `present` holds the ids of the students who have a page open. `opened` is
@@ -152,12 +154,19 @@ export function preloadText(people: readonly Student[]): string {
   const here = people.filter((one) => one.here);
   const laptops = here.filter((one) => one.laptop);
   const ready = laptops.filter((one) => one.lab).length;
-  const phones = here.length - laptops.length;
+  const phones = here.filter((one) => !one.laptop);
   const sentences = [
     laptops.length > 0 && `The lab is preloaded on ${ready} of ${count(laptops.length, "laptop")}.`,
-    phones > 0 && `${count(phones, "student has", "students have")} no laptop, which the lab needs.`,
+    phones.length > 0 && `${listNames(phones)} ${phones.length === 1 ? "has" : "have"} no laptop, which the lab needs.`,
   ];
   return sentences.filter(Boolean).join("\n");
+}
+
+/** Returns "Ann, Bob, and Cleo". A long list ends with the number of the remaining students. */
+function listNames(people: readonly Student[]): string {
+  const names = people.slice(0, maxListedNames).map(({ name }) => name);
+  if (people.length > names.length) names.push(`${people.length - names.length} more`);
+  return new Intl.ListFormat("en").format(names);
 }
 
 /** A rule, and how many students' Rafts violate it. */
