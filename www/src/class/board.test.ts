@@ -10,7 +10,7 @@ import { getValue, type Facts } from "./facts";
 import { headline, problemsOf, statusText } from "./help";
 import { inClassCluster } from "./member";
 import { Roster } from "./roster";
-import { courseInUse, scoresOf } from "./standing";
+import { countsNote, courseInUse, scoresOf } from "./standing";
 
 const minute = 60_000;
 const noon = 1.8e12;
@@ -175,8 +175,11 @@ test("a row's counts include a service only once a student has begun it", () => 
   const counts = () =>
     Object.values(scoresOf(room.people[0]!, courseInUse(course, room.people))).map(({ done, of }) => `${done}/${of}`);
   assert.deepEqual(counts(), ["1/3", "1/2", "1/5"]);
+  const note = () => countsNote(course, courseInUse(course, room.people));
+  assert.match(note(), /^The board counts 2 of the 3 gaps/);
   report("Ann", { "part E": "99", "gap 3": "done" });
   assert.deepEqual(counts(), ["1/3", "2/3", "3/7"]);
+  assert.equal(note(), "");
 });
 
 test("the next activity follows the current one, and passes over what most students have finished", (t) => {

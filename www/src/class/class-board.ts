@@ -7,7 +7,7 @@ import type { Activities } from "./activities";
 import type { Student } from "./board";
 import type { Course } from "./course";
 import { headline, isStuck, needsHelp, problemsOf, statusText, type Problem } from "./help";
-import { courseInUse, isWaiting, scoresOf, type Score } from "./standing";
+import { countsNote, courseInUse, isWaiting, scoresOf, type Score } from "./standing";
 import { StudentDialog } from "./student-dialog";
 
 /** The board shows this many problems, and this many names for each. The students' rows have the rest. */
@@ -32,6 +32,7 @@ export class ClassBoard extends HTMLElement {
     ),
     this.#body,
   );
+  #countsNote = h("p", { class: "summary" });
   #removed = h("p", { class: "removed" });
   #dialog!: StudentDialog;
 
@@ -45,6 +46,7 @@ export class ClassBoard extends HTMLElement {
       this.#problems,
       this.#moreProblems,
       this.#table,
+      this.#countsNote,
       this.#removed,
       this.#dialog.element,
     );
@@ -56,7 +58,9 @@ export class ClassBoard extends HTMLElement {
     const now = Date.now();
     say(this.#headline, headline(people, course, now));
     this.#drawProblems(problemsOf(people, course, rules, now));
-    this.#drawTable(people, courseInUse(course, people), now);
+    const counted = courseInUse(course, people);
+    this.#drawTable(people, counted, now);
+    say(this.#countsNote, people.length > 0 ? countsNote(course, counted) : "");
     this.#drawRemoved();
     this.#dialog.draw();
   }

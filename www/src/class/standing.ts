@@ -35,6 +35,14 @@ export function courseInUse(course: Course, people: readonly Student[]): Course 
   return course.filter(({ service }) => services.has(service));
 }
 
+/** Says what the counts omit, or returns "" if `counted`, the result of courseInUse, is the whole course. */
+export function countsNote(course: Course, counted: Course): string {
+  if (counted.length === course.length) return "";
+  const gaps = (all: Course) => all.filter(({ kind }) => kind === "gap").length;
+  const share = `The board counts ${gaps(counted)} of the ${gaps(course)} gaps.`;
+  return `${share} A service's gaps and tests are added once a student begins it.`;
+}
+
 /** Returns the three counts of a student's row. */
 export function scoresOf(student: Student, course: Course): Record<"lessons" | "gaps" | "tests", Score> {
   const ofKind = (kind: Activity["kind"]) => course.filter((activity) => activity.kind === kind);
