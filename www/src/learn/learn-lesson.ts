@@ -27,8 +27,8 @@ export interface LessonContext {
   back(): void;
 }
 
-/** A phone held upright, whose window has no room for both the question and the step. learn.css has the same query. */
-const phone = matchMedia("(max-width: 60rem) and (min-height: 30.01rem)");
+/** A phone, whose window has no room for both the question and the step. learn.css has the same query. */
+const phone = matchMedia("(max-width: 60rem) and (min-height: 30.01rem), (min-width: 35rem) and (max-width: 60rem)");
 
 export class LearnLesson extends HTMLElement {
   #goals: HTMLElement[] = [];
