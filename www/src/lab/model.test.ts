@@ -301,6 +301,8 @@ test("a class learns of a failed test, a wrong case and a compile error, until t
   model.gaps.goToPart("A");
   assert.equal((await failureWith("half"))?.why, "S1 asks. Expected: yes. The code gives: half.");
   assert.equal((await failureWith("wrong"))?.why, "election.go:5: wrong");
+  model.files.write("election.go", given[0]!.text.replace("false", "wrong // why?"));
+  assert.equal(failureOf(model)?.title, "The code does not compile");
   assert.equal(await failureWith("yes"), undefined);
 });
 

@@ -104,6 +104,11 @@ export class Builds {
     return this.#notRun.text === this.files.active.text ? this.#notRun.why : "";
   }
 
+  /** The reason why the last attempt to run failed, or "". Unlike notRunReason, it outlasts edits. */
+  get lastNotRunReason(): string {
+    return this.#notRun.why;
+  }
+
   /** Compiles the current files, unless they are already compiled. */
   build(): Promise<Problem[]> {
     // Builds run one at a time. Edits made during a build go into the next one.

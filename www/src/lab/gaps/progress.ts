@@ -54,9 +54,9 @@ export function activityOf({ runs, gaps }: Model): string {
  * an earlier one.
  */
 export function failureOf({ runs, gaps, builds }: Model): Failure | undefined {
-  if (builds.notRunReason) {
+  if (builds.lastNotRunReason) {
     const [problem] = builds.problems;
-    const why = problem ? `${problem.file}:${problem.line}: ${problem.message}` : sentences(builds.notRunReason);
+    const why = problem ? `${problem.file}:${problem.line}: ${problem.message}` : sentences(builds.lastNotRunReason);
     return { title: "The code does not compile", why, rule: "" };
   }
   const earlier = runs.all.filter(({ test }) => test.part < runs.part);
