@@ -32,7 +32,7 @@ function Page() {
 }
 createRoot(document.querySelector("main")).render(<RoomProvider invitation><Page /></RoomProvider>)`
 
-// serveRoomWalkApp serves the application at every path but "static", which has only a link to it.
+// serveRoomWalkApp serves the application at every path but "static", which has only links.
 func serveRoomWalkApp(t *testing.T) string {
 	p := projectWith(t, archive(t), "vite", "react", "react-dom")
 	p.write("main.jsx", roomWalkApp)
@@ -41,7 +41,9 @@ func serveRoomWalkApp(t *testing.T) string {
 	built, mux := filepath.Join(p.folder, "dist"), http.NewServeMux()
 	mux.Handle("/assets/", http.FileServer(http.Dir(built)))
 	mux.HandleFunc("/static", func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprint(w, `<!doctype html><a id="link" href="./">application</a><script>window.shown = "none"</script>`)
+		fmt.Fprint(w, `<!doctype html><a id="link" href="./">application</a>
+			<a id="blank" href="./" target="_blank">new tab</a> <a id="faq" href="#faq">FAQ</a>
+			<a id="top" href="#">top</a><script>window.shown = "none"</script>`)
 	})
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		http.ServeFile(w, r, filepath.Join(built, "index.html"))
@@ -128,6 +130,20 @@ func (w *roomWalk) steps() []roomStep {
 		{"follow a link to a page without a provider, and one back", func(tb *walkTab) {
 			w.viaStaticPage(tb, tb.room(), func() { tb.click("#static") })
 		}},
+		{"follow anchors on a page without a provider, and a link back", func(tb *walkTab) {
+			w.openAnchors(tb)
+			tb.rooms = []string{w.leave(tb, tb.room(), func() { tb.click("#link") })}
+		}},
+		{"follow anchors on a page without a provider, use its bookmark, and follow its link", func(tb *walkTab) {
+			w.openAnchors(tb)
+			w.viaStaticPage(tb, anOwnRoom, func() { tb.navigate(w.page + "static") })
+		}},
+		{"open a new tab from a page without a provider", func(tb *walkTab) {
+			w.leave(tb, "none", func() { tb.click("#static") })
+			w.add(w.browser.adopt(newTab(w.t, w.browser.pages, func() { tb.click("#blank") })), anOwnRoom)
+			tb.front()
+			tb.rooms = []string{w.leave(tb, tb.room(), func() { tb.click("#link") })}
+		}},
 		{"reload after a router has dropped the invitation", func(tb *walkTab) {
 			tb.click("#route")
 			tb.rooms = []string{tb.room()}
@@ -204,6 +220,16 @@ func (w *roomWalk) load(tb *walkTab, want string, action func()) {
 func (w *roomWalk) viaStaticPage(tb *walkTab, want string, open func()) {
 	w.leave(tb, "none", open)
 	tb.rooms = []string{w.leave(tb, want, func() { tb.click("#link") })}
+}
+
+// openAnchors goes from a friend's room to the page without a provider, and adds two history entries there.
+func (w *roomWalk) openAnchors(tb *walkTab) {
+	w.openInvitation(tb)
+	w.leave(tb, "none", func() { tb.click("#static") })
+	tb.click("#faq")
+	waitTrue(w.t, tb, "the first anchor", loadTimeout, `location.hash === "#faq"`)
+	tb.click("#top")
+	waitTrue(w.t, tb, "the second anchor", loadTimeout, `location.href.endsWith("#")`)
 }
 
 func (w *roomWalk) openInvitation(tb *walkTab) {

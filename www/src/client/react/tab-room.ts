@@ -18,7 +18,7 @@ interface Navigation extends EventTarget {
   activation?: { from: HistoryEntry | null } | null;
   entries(): HistoryEntry[];
 }
-type HistoryEntry = { key: string; index: number };
+type HistoryEntry = { key: string; index: number; url: string | null };
 type NavigateEvent = Event & { destination: { url: string; key: string; sameDocument: boolean } };
 
 /** The tab's last page that had a room. */
@@ -76,8 +76,21 @@ function followsExit({ fromKey, to, toKey }: Exit, address: string): boolean {
   // A link with rel="noreferrer", or of a site that sends no referrers.
   if (previous.key === fromKey && address === to) return true;
   // A link on a page without a provider. That page must be the one that the exit led to, and not a later bookmark.
-  const isDestination = previous.key === toKey || navigation.entries()[previous.index - 1]?.key === fromKey;
-  return isDestination && document.referrer === to;
+  if (document.referrer !== to) return false;
+  const entries = navigation.entries();
+  for (let index = previous.index; index >= 0; index--) {
+    const entry = entries[index],
+      before = entries[index - 1];
+    if (entry?.key === toKey || before?.key === fromKey) return true;
+    if (!isAnchorJump(before?.url, entry?.url)) break;
+  }
+  return false;
+}
+
+/** Reports whether going from one URL to another adds a history entry to the same document, as a link to #faq does. */
+function isAnchorJump(from: string | null | undefined, to: string | null | undefined): boolean {
+  if (!from || !to) return false;
+  return to.includes("#") && withoutFragment(to) === withoutFragment(from);
 }
 
 const all = new Map<string, TabRoom>();
