@@ -7,7 +7,6 @@ import { merge, getValue, type Facts } from "./facts";
 import { isRude, generatedName, normalizeName } from "./names";
 import { rowOf, sessionGap, type StoredClass } from "./roster";
 import { resultsOf, quizTime } from "./results";
-import type { StepTotal } from "./standing";
 
 /** A student's row on the board. */
 export interface Student {
@@ -194,6 +193,13 @@ export function projectorMistakes(all: readonly Mistake[]): Mistake[] {
 /** Formats a mistake with its number of students. */
 export function mistakeText({ people, text }: Mistake): string {
   return `${count(people, "student")}: “${text}”`;
+}
+
+/** A bar on the projector: what students have completed, and how many of them. */
+export interface StepTotal {
+  text: string;
+  done: number;
+  of: number;
 }
 
 /** The state of the projector. It contains no names. */

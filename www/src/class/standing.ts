@@ -1,6 +1,6 @@
 // How far a student, and the class as a whole, has come in the course.
 
-import type { Student } from "./board";
+import type { StepTotal, Student } from "./board";
 import { activityAfter, findActivity, type Activity, type Course } from "./course";
 
 /** How much of something is complete. */
@@ -87,11 +87,6 @@ export function nextActivity(people: readonly Student[], course: Course, current
 export function isWaiting(student: Student, course: Course): boolean {
   const activity = findActivity(course, student.activity);
   return activity !== undefined && hasFinished(student, activity);
-}
-
-/** A bar on the projector: what students have completed, and how many of them. */
-export interface StepTotal extends Score {
-  text: string;
 }
 
 /** Returns the projector's bars: the current activity, and then its neighbors that somebody has finished. */
