@@ -15,6 +15,7 @@ import {
   type Mistake,
   type ProjectorState,
   type Student,
+  type StepTotal,
 } from "./board";
 import type { Classroom } from "./classroom";
 import { findActivity, headingOf, type Activity, type Course } from "./course";
@@ -22,7 +23,7 @@ import { commandLifetime, inClassCluster } from "./member";
 import { readQuestion, unknownGuess, unknownText, type Question } from "./question";
 import { quizzesOf } from "./results";
 import { formatCode } from "./crypto";
-import { commonActivity, nextActivity, totals, type StepTotal } from "./standing";
+import { commonActivity, nextActivity, totals } from "./standing";
 
 /** The duration of a quiz, in milliseconds. */
 const quizDuration = 10 * 60_000;

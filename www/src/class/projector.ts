@@ -8,9 +8,8 @@ import type { Timeline } from "../pictures/timeline";
 import { qrCode } from "../ui/qr";
 import { applyTheme } from "../ui/theme";
 import { showAddress } from "./address";
-import { mistakeText, type Poll, type ProjectorState } from "./board";
+import { mistakeText, type Poll, type ProjectorState, type StepTotal } from "./board";
 import { projectorChannel, type ToProjector, type ToTeacher } from "./projector-channel";
-import type { StepTotal } from "./standing";
 
 applyTheme();
 
