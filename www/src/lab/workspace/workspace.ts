@@ -59,7 +59,8 @@ export class Workspace {
   #storedState = "";
   /** The id of the latest conflict that this page knows. */
   #conflict: number | undefined;
-  #askedToPersist = false;
+  /** The files as they were loaded, until an edit has made the page ask for persistent storage. */
+  #uneditedText: string | undefined;
   #saveTimer = 0;
   #noticeTimer = 0;
   /** When all files were last replaced, and the notice that was shown then. */
@@ -143,6 +144,7 @@ export class Workspace {
       files.replace(this.lab.starts[0]!.files);
       this.#sync.setBase(files.list);
     }
+    this.#uneditedText = files.text;
     this.#listen();
     return first;
   }
@@ -370,8 +372,8 @@ export class Workspace {
     const { files } = this.model,
       state = this.#state;
     if (showsFolder() || files.empty) return;
-    if (!this.#askedToPersist && files.text !== this.#sync.known.text) {
-      this.#askedToPersist = true; // not before the first edit, because Firefox asks the student
+    if (this.#uneditedText !== undefined && files.text !== this.#uneditedText) {
+      this.#uneditedText = undefined; // not before the first edit, because Firefox asks the student
       navigator.storage?.persist?.().catch(() => {}); // persist() is unavailable over plain HTTP
     }
     try {
