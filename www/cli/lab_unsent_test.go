@@ -44,6 +44,7 @@ func declarationOf(t *testing.T, files map[string]string, field string) string {
 
 func TestLowerCaseFieldIsBlamedOnlyForTheFailuresThatItCauses(t *testing.T) {
 	tier.Lab(t)
+	tier.Once(t)
 	t.Setenv("GOPROXY", "off")
 	dir := filepath.Join(t.TempDir(), "mine")
 	if status, out, errs := lab(t, "new", dir); status != exitOK {
@@ -77,6 +78,7 @@ func TestLowerCaseFieldIsBlamedOnlyForTheFailuresThatItCauses(t *testing.T) {
 
 func TestFeedbackNamesALowerCaseField(t *testing.T) {
 	tier.Lab(t)
+	tier.Once(t)
 	student := textbookWith(t, "VoteGranted", "voteGranted")
 	files := map[string]string{"points.txt": "InitialElection 1\n"}
 	for name, text := range student {
