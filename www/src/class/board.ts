@@ -1,7 +1,7 @@
 // Derives the students' rows from the roster, and from them the poll's votes, the common mistakes and the export.
 
 import type { Result } from "../lab/exam/paper";
-import { count } from "../ui/labels";
+import { count, formatList } from "../ui/labels";
 import type { Failure } from "../ui/progress";
 import { merge, getValue, type Facts } from "./facts";
 import { isRude, generatedName, normalizeName } from "./names";
@@ -91,6 +91,7 @@ function studentRow(id: string, facts: Facts, present: boolean, now: number, ope
   const seen = present ? now : (facts[".seen"]?.[0] ?? newest);
   const mayReconnect = now - newest <= sessionGap && now - Math.max(seen, opened) < reloadGrace;
   const name = normalizeName(getValue(facts, "name"));
+  const broken = of("broken").sort();
   return {
     id,
     name: name === "" || isRude(name) ? generatedName(id) : name,
@@ -103,8 +104,8 @@ function studentRow(id: string, facts: Facts, present: boolean, now: number, ope
     gaps: numbers("gap"),
     tests: of("test").sort(),
     serviceTests: numbersOf(facts, "part "),
-    failure: readFailure(facts, of("broken").sort()),
-    broken: of("broken").sort(),
+    failure: readFailure(facts, broken),
+    broken,
     guesses: numbersOf(facts, "guess "),
     laptop: getValue(facts, "laptop") === "yes",
     lab: getValue(facts, "lab") === "ready",
@@ -165,7 +166,7 @@ export function preloadText(people: readonly Student[]): string {
 function listNames(people: readonly Student[]): string {
   const names = people.slice(0, maxListedNames).map(({ name }) => name);
   if (people.length > names.length) names.push(`${people.length - names.length} more`);
-  return new Intl.ListFormat("en").format(names);
+  return formatList(names);
 }
 
 /** A rule, and how many students' Rafts violate it. */
