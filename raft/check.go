@@ -49,7 +49,8 @@ func (c *Core) check(m Message) error {
 	case TimeoutNow:
 		return c.checkLeader(&m)
 	case RequestVoteReply:
-		if c.role == Candidate && m.Term == c.currentTerm && !m.Reject && c.saves.durable < c.voteSeq {
+		countsAsVote := c.role == Candidate && m.Term == c.currentTerm && !m.Reject
+		if countsAsVote && c.saves.durable < c.voteSeq {
 			return errors.New("nobody has been asked for a vote in this term yet")
 		}
 	case RequestPreVoteReply, ReadIndex, ReadIndexReply:
@@ -117,8 +118,9 @@ func (c *Core) contradicts(m *Message, at Position) bool {
 
 func (c *Core) checkChunk(m *Message) error {
 	k := m.Chunk
+	impossibleLastEntry := m.LogIndex == 0 || m.LogTerm == 0 || m.LogTerm > m.Term
 	switch {
-	case k == nil || m.LogIndex == 0 || m.LogTerm == 0 || m.LogTerm > m.Term || k.ConfigurationIndex > m.LogIndex:
+	case k == nil || impossibleLastEntry || k.ConfigurationIndex > m.LogIndex:
 		return fmt.Errorf("a snapshot up to entry %d of term %d in a message of term %d", m.LogIndex, m.LogTerm, m.Term)
 	case k.Size > uint64(c.cfg.MaxSnapshotBytes):
 		return fmt.Errorf("a snapshot of %d bytes, at most %d are accepted", k.Size, c.cfg.MaxSnapshotBytes)

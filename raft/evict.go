@@ -23,8 +23,9 @@ func (c *Core) loadEvicted(last *Snapshot) error {
 	if last == nil {
 		return nil
 	}
-	if last.Index <= c.log.base || last.Index > maxIndex || last.ConfigurationIndex > last.Index ||
-		last.Term < max(1, c.log.baseTerm) || last.Term > c.currentTerm {
+	badIndex := last.Index <= c.log.base || last.Index > maxIndex || last.ConfigurationIndex > last.Index
+	badTerm := last.Term < max(1, c.log.baseTerm) || last.Term > c.currentTerm
+	if badIndex || badTerm {
 		return fmt.Errorf("raft: the evicted entries end with entry %d of term %d in term %d", last.Index, last.Term,
 			c.currentTerm)
 	}

@@ -60,10 +60,11 @@ func (c *Core) checkProgress(p *progress, last uint64) {
 	for _, s := range p.window.inflight {
 		bytes += s.bytes
 	}
+	offsetsInOrder := p.snapshot != nil && p.received <= p.offset && p.offset <= uint64(len(p.snapshot.Data))
 	switch {
 	case p.match >= p.next || p.next > last+1:
 		c.violated("server %s: match %d, next %d, last %d are out of order", p.id, p.match, p.next, last)
-	case p.snapshot != nil && (!p.probing || p.received > p.offset || p.offset > uint64(len(p.snapshot.Data))):
+	case p.snapshot != nil && (!p.probing || !offsetsInOrder):
 		c.violated("server %s: %d and %d of %d bytes of a snapshot, probing %t", p.id, p.received, p.offset,
 			len(p.snapshot.Data), p.probing)
 	case p.window.bytes != bytes:

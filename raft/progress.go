@@ -45,6 +45,11 @@ func (p *progress) probe() {
 	p.snapshot = nil
 }
 
+// probesLog reports whether we are searching for the point where the logs match, rather than sending a snapshot.
+func (p *progress) probesLog() bool {
+	return p.probing && p.snapshot == nil
+}
+
 // lost resets the flow control state after all unanswered messages to the follower were lost.
 func (p *progress) lost() {
 	p.arriving = 0

@@ -78,8 +78,8 @@ func (c *Core) sendHeartbeat(p *progress) {
 	switch {
 	case c.awaitsSnapshot(p):
 		c.sendEvicted(p)
-	case p.snapshot != nil && p.snapshot != c.snapshot && (p.received == 0 || p.snapshot.Index < c.log.base):
-		c.beginSnapshot(p) // no chunk of the old snapshot has arrived, or the entries after it are compacted
+	case p.snapshot != nil && c.shouldSwitchSnapshot(p):
+		c.beginSnapshot(p)
 	case p.snapshot != nil:
 		p.resent = p.resent && c.mayBeInFlight(p)
 		c.sendChunk(p, 0)
@@ -88,6 +88,12 @@ func (c *Core) sendHeartbeat(p *progress) {
 	default:
 		c.sendEntries(p, nil)
 	}
+}
+
+// shouldSwitchSnapshot reports whether to abandon the snapshot that is being sent to a follower for a newer one. It is
+// abandoned if none of its chunks has arrived, or if the entries after it are compacted.
+func (c *Core) shouldSwitchSnapshot(p *progress) bool {
+	return p.snapshot != c.snapshot && (p.received == 0 || p.snapshot.Index < c.log.base)
 }
 
 func (c *Core) sendEntries(p *progress, es []Entry) {
@@ -123,7 +129,8 @@ func (c *Core) heartbeat() {
 			continue
 		}
 		p.heartbeatAt = c.now
-		if p.probing && p.snapshot == nil && p.next > c.log.base && p.next <= c.log.lastIndex() && !c.mayBeInFlight(p) {
+		nextIsInLog := p.next > c.log.base && p.next <= c.log.lastIndex()
+		if p.probesLog() && nextIsInLog && !c.mayBeInFlight(p) {
 			c.sendAppend(p)
 		} else {
 			c.sendHeartbeat(p)
@@ -311,7 +318,7 @@ func (c *Core) handleAppendReply(m Message) {
 	}
 	// overtook is true if this reply answers a heartbeat that overtook the probe.
 	overtook := p.waiting && m.LogIndex < p.next && c.mayBeInFlight(p)
-	if p.probing && p.snapshot == nil && m.LogIndex >= p.match && !overtook {
+	if p.probesLog() && m.LogIndex >= p.match && !overtook {
 		p.replicate()
 	}
 	if m.LogIndex > p.match {
@@ -329,8 +336,10 @@ func (c *Core) handleAppendReply(m Message) {
 // follower's hint, and skips our entries whose terms are later than the follower's term there. It ignores stale
 // rejections, and those of heartbeats that have overtaken entries.
 func (c *Core) handleRefusal(p *progress, m Message) {
-	if m.LogIndex <= p.match || p.snapshot != nil || p.probing && m.LogIndex != p.next-1 ||
-		!p.probing && c.mayBeInFlight(p) {
+	answersEarlierProbe := p.probing && m.LogIndex != p.next-1
+	stale := m.LogIndex <= p.match || p.snapshot != nil || answersEarlierProbe
+	overtook := !p.probing && c.mayBeInFlight(p)
+	if stale || overtook {
 		return
 	}
 	p.probe()

@@ -78,7 +78,8 @@ func (c *Core) HandOver(now time.Duration) {
 func (c *Core) stepDownToBest() {
 	var best *progress
 	for _, p := range c.peers {
-		if slices.Contains(c.Configuration().Voters, p.id) && !c.disconnected[p.id] && (best == nil || p.match > best.match) {
+		connectedVoter := slices.Contains(c.Configuration().Voters, p.id) && !c.disconnected[p.id]
+		if connectedVoter && (best == nil || p.match > best.match) {
 			best = p
 		}
 	}
@@ -90,8 +91,9 @@ func (c *Core) stepDownToBest() {
 
 // handleTimeoutNow starts an election at the leader's request, if this server is a voter.
 func (c *Core) handleTimeoutNow(m Message) {
-	if (c.leader == m.From || c.leader == None) && c.role != Candidate && c.Configuration().IsVoter(c.cfg.ID) &&
-		c.mayCampaign() {
+	fromLeader := c.leader == m.From || c.leader == None
+	eligible := c.Configuration().IsVoter(c.cfg.ID) && c.mayCampaign()
+	if fromLeader && c.role != Candidate && eligible {
 		c.becomeCandidate(true)
 	}
 }

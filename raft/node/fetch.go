@@ -165,8 +165,7 @@ func (w *worker) handleBlock(now time.Duration, frame wire.Frame) {
 		case w.requests <- blockRequest{frame.From, w.n.header(), b}:
 		default:
 		}
-	case frame.Kind == wire.KindBlock && f != nil && b.Index == f.index && b.Sum == f.sum &&
-		b.Number == f.received && f.received < f.written+fetchWindow:
+	case frame.Kind == wire.KindBlock && f != nil && f.expects(b):
 		f.blockQueue <- b.Data
 		f.received++
 		f.requested, f.movedAt = max(f.requested, f.received), now
@@ -174,6 +173,12 @@ func (w *worker) handleBlock(now time.Duration, frame wire.Frame) {
 		return
 	}
 	w.n.core.Heard(now, frame.From) // a block counts as contact, because heartbeats may be queued behind blocks
+}
+
+// expects reports whether b is the next block of the file being fetched, and the queue has room for it.
+func (f *fetch) expects(b wire.Block) bool {
+	sameFile := b.Index == f.index && b.Sum == f.sum
+	return sameFile && b.Number == f.received && f.received < f.written+fetchWindow
 }
 
 // serveBlocks reads the blocks that followers request. A server whose own file is damaged stops.

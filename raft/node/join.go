@@ -221,9 +221,9 @@ func (n *Node) handleJoinReply(f wire.Frame) {
 		n.reject(f.From, fmt.Errorf("%w: this is cluster %016x, you belong to %016x", ErrOtherCluster, f.Cluster, n.cluster))
 		n.noteForeign(f.From, f.Cluster) // the sender's greeting may have come before this server had a cluster
 	case reply.Code == wire.CodeRemoved:
-		if n.cluster != 0 && (member || v.LeftOut || n.isEmptyInitialVoter()) &&
-			(v.Leader == raft.None || v.Leader == f.From) &&
-			n.recovery.believesRemoval(n.now(), f.From, v.CommitIndex) {
+		wasMember := n.cluster != 0 && (member || v.LeftOut || n.isEmptyInitialVoter())
+		noOtherLeader := v.Leader == raft.None || v.Leader == f.From
+		if wasMember && noOtherLeader && n.recovery.believesRemoval(n.now(), f.From, v.CommitIndex) {
 			n.end(n.removalError())
 		}
 	case member:

@@ -34,8 +34,9 @@ func isNearer(toLeader, own time.Duration) bool {
 // requestLeadership requests a leadership transfer if this server has been nearer to the others for nearerFor.
 func (n *Node) requestLeadership(now time.Duration, v raft.View, conf raft.Configuration) {
 	d := &n.latency
-	if v.Leader == raft.None || v.Leader == n.cfg.ID || !conf.IsVoter(n.cfg.ID) || conf.Joint() ||
-		!isNearer(d.leader, d.own) {
+	followsLeader := v.Leader != raft.None && v.Leader != n.cfg.ID
+	eligible := followsLeader && conf.IsVoter(n.cfg.ID) && !conf.Joint()
+	if !eligible || !isNearer(d.leader, d.own) {
 		d.nearerSince = now
 		return
 	}

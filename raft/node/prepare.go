@@ -50,7 +50,8 @@ func (w *worker) prepare(at ReadResult, reference []byte) {
 		if count == len(entries) && count <= prepareEntries {
 			short++
 		}
-		if replaced || snapshot == nil && bytes < leastPrepared || storage.Prepare(snapshot, entries[:count]) != nil {
+		littleIsLeft := snapshot == nil && bytes < leastPrepared
+		if replaced || littleIsLeft || storage.Prepare(snapshot, entries[:count]) != nil {
 			return
 		}
 		next += uint64(count)

@@ -30,7 +30,9 @@ func (n *Node) outdatedMembers() (old []raft.ID) {
 	presumedOld := n.executor.hasOnlyPlainCommands()
 	for _, id := range n.core.Configuration().Members() {
 		protocol, heard := n.protocols[id]
-		if heard && protocol < n.protocol || !heard && presumedOld && id != n.cfg.ID {
+		announcedOld := heard && protocol < n.protocol
+		silentPeer := !heard && id != n.cfg.ID
+		if announcedOld || silentPeer && presumedOld {
 			old = append(old, id)
 		}
 	}

@@ -146,7 +146,9 @@ func (n *Node) removalError() error {
 	v, conf := n.view()
 	term := n.recovery.history.DismissedIn
 	// A removal that a change of leader has interrupted counts only if it has reached this server's log.
-	if n.membership.requested(n.cfg.ID) || term > 0 && (term == v.Term || v.LeftOut || conf.Joint()) {
+	reachedLog := v.LeftOut || conf.Joint()
+	dismissed := term > 0 && (term == v.Term || reachedLog)
+	if n.membership.requested(n.cfg.ID) || dismissed {
 		return ErrRemoved
 	}
 	return ErrRemovedAway

@@ -142,7 +142,9 @@ func (n *Node) takeReport(now time.Duration, from raft.ID, report *recovery.Repo
 	}
 	// With Repair, ignore evidence of loss from a server with a different history. Otherwise that server's return would
 	// stop a cluster that has continued without it.
-	if ours && !(n.cfg.Repair && n.diverged(from)) || n.cluster == 0 || report.Cluster == 0 {
+	ignored := n.cfg.Repair && n.diverged(from)
+	eitherLacksCluster := n.cluster == 0 || report.Cluster == 0
+	if ours && !ignored || eitherLacksCluster {
 		n.checkForLoss(now, report)
 	}
 	switch {
@@ -180,8 +182,9 @@ func (n *Node) takeReport(now time.Duration, from raft.ID, report *recovery.Repo
 func (n *Node) informCore(now time.Duration, from raft.ID) {
 	r := &n.recovery
 	report := r.heard[from]
-	if report.Cluster == 0 && r.reason() == "" || report.Cluster != 0 && report.Cluster != n.cluster ||
-		n.diverged(from) {
+	notNeeded := report.Cluster == 0 && r.reason() == ""
+	otherCluster := report.Cluster != 0 && report.Cluster != n.cluster
+	if notNeeded || otherCluster || n.diverged(from) {
 		return
 	}
 	assumed := *n.core.Configuration()

@@ -29,7 +29,9 @@ func (n *Node) self(now time.Duration) recovery.Self {
 
 // sharing returns the report of a connected server, unless that server has another history.
 func (n *Node) sharing(id raft.ID) *recovery.Report {
-	if report := n.recovery.heard[id]; report != nil && n.peers[id] && !n.diverged(id) && !n.ofOtherCluster(report) {
+	report := n.recovery.heard[id]
+	hasReported := report != nil && n.peers[id]
+	if hasReported && !n.diverged(id) && !n.ofOtherCluster(report) {
 		return report
 	}
 	return nil
@@ -78,7 +80,8 @@ func (n *Node) watchHistory(now time.Duration) {
 	if len(r.rivals.All) > 0 && r.rivals.Expire(now) {
 		n.emit(Event{Kind: EventForeign})
 	}
-	if r.stopAt == 0 || !n.cfg.Repair || len(n.saving.inFlight) > 0 || now < r.stopAt {
+	timeToStop := n.cfg.Repair && r.stopAt != 0 && now >= r.stopAt
+	if !timeToStop || len(n.saving.inFlight) > 0 {
 		return
 	}
 	why := fmt.Errorf("%w, and %w", ErrSuperseded, recovery.ErrOutvoted)

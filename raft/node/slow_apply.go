@@ -77,6 +77,7 @@ func (w *worker) checkSlowApply(now time.Duration) {
 	}
 	replayEnd := max(w.replayEnd, a.loadedAt)
 	loads := !hangs && (snapshot != nil || n.applied < replayEnd)
+	leadsWithBacklog := n.observed.role == raft.Leader && len(a.unapplied) > 0
 	switch slow := a.since <= now-slowApply; {
 	case slow && !a.slow && loads:
 		a.slow, a.loading, a.index = true, true, n.applied+1
@@ -91,7 +92,7 @@ func (w *worker) checkSlowApply(now time.Duration) {
 	case a.slow && a.since > now-keepsUp:
 		a.slow, a.loading = false, false
 		n.emit(Event{Kind: EventSlowApply, Index: a.index})
-	case slow && len(a.unapplied) > 0 && now >= a.next && n.observed.role == raft.Leader:
+	case slow && leadsWithBacklog && now >= a.next:
 		w.transferToFaster(now)
 	}
 }

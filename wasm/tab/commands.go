@@ -43,7 +43,9 @@ func (s *Server) Do(c kv.Command, done func(Result, *node.Failure)) {
 
 // asCAS rewrites a single-key update as a CAS, which older versions understand without a cluster upgrade.
 func asCAS(c kv.Command) kv.Command {
-	if b := c.Batch; c.Op == kv.Update && b != nil && len(b.Checks) == 1 && len(b.Writes) == 1 {
+	b := c.Batch
+	oneCheckAndWrite := b != nil && len(b.Checks) == 1 && len(b.Writes) == 1
+	if c.Op == kv.Update && oneCheckAndWrite {
 		is, w := b.Checks[0], b.Writes[0]
 		if is.Key == w.Key && !w.Delete && !w.Owned {
 			return kv.Command{Op: kv.CAS, Key: w.Key, Old: is.Value, OldAbsent: is.Absent, Value: w.Value}

@@ -135,7 +135,7 @@ func (inc *incarnation) compareHistories() {
 			inc.yield(st, r, all)
 		case verdict == lineage.Prevail && st.Role == raft.Leader:
 			inc.replaceOldServers(all, r.Record)
-		case verdict == lineage.Prevail && r.serves && inc.s.isStuck() && inc.bestLogSource() == st.ID:
+		case verdict == lineage.Prevail && r.serves && inc.isBestOfStuckCluster(st.ID):
 			inc.forceNewCluster(st.ID, nil)
 		}
 	}
@@ -156,12 +156,18 @@ func (inc *incarnation) compareHistories() {
 	}
 }
 
+// isBestOfStuckCluster reports whether this server's cluster is stuck, and server id has its most up-to-date log.
+func (inc *incarnation) isBestOfStuckCluster(id raft.ID) bool {
+	return inc.s.isStuck() && inc.bestLogSource() == id
+}
+
 // abandonJoin starts over if this server was joining a cluster whose members have since gone to another one.
 func (inc *incarnation) abandonJoin(st node.Status, all []neighbor) {
 	serves := func(foreign bool) bool {
 		return slices.ContainsFunc(all, func(n neighbor) bool { return n.foreign == foreign && n.Leader != raft.None })
 	}
-	if st.Cluster != 0 && st.Leader == raft.None && serves(true) && !serves(false) {
+	onlyAnotherClusterServes := serves(true) && !serves(false)
+	if st.Cluster != 0 && st.Leader == raft.None && onlyAnotherClusterServes {
 		inc.s.end(inc.number, ErrReplaced)
 	}
 }
@@ -186,9 +192,10 @@ func (inc *incarnation) updateRecord(st node.Status, isNeeded bool) *lineage.Rec
 // yieldsFirst reports whether no other member of this server's cluster is in a better position to decide. Otherwise a
 // follower that merely lags would desert a cluster that has writes of its own.
 func (inc *incarnation) yieldsFirst(st node.Status, all []neighbor) bool {
+	justStarted := inc.s.cfg.Clock.Now()-inc.startedAt < view.StartupGrace
 	for _, k := range inc.mesh.Status().Links {
-		if k.Listed && inc.telemetry.reportOf(k.Peer.ID).at == 0 && st.Configuration.IsMember(k.Peer.ID) &&
-			inc.s.cfg.Clock.Now()-inc.startedAt < view.StartupGrace {
+		notHeardYet := k.Listed && inc.telemetry.reportOf(k.Peer.ID).at == 0
+		if justStarted && notHeardYet && st.Configuration.IsMember(k.Peer.ID) {
 			return false // that member is about to connect
 		}
 	}

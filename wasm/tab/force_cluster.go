@@ -116,7 +116,9 @@ func (inc *incarnation) bestLogSource() raft.ID {
 	best := neighbor{digest: inc.digest(), id: st.ID}
 	for _, n := range inc.neighbors(st) {
 		order := lineage.Compare(n.last(), best.last())
-		if !n.foreign && (order > 0 || order == 0 && !n.isOld() && (best.isOld() || n.id > best.id)) {
+		winsTie := !n.isOld() && (best.isOld() || n.id > best.id)
+		better := order > 0 || order == 0 && winsTie
+		if !n.foreign && better {
 			best = n
 		}
 	}

@@ -104,7 +104,8 @@ func readLog2(name string) (*raft.Save, error) {
 	}
 	crc := func(b []byte) uint32 { return crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli)) }
 	number := binary.BigEndian.Uint32
-	if len(b) < headerSize || string(b[:8]) != "tabraft\n" || number(b[8:]) != 2 || crc(b[:28]) != number(b[28:]) {
+	isVersion2 := len(b) >= headerSize && string(b[:8]) == "tabraft\n" && number(b[8:]) == 2
+	if !isVersion2 || crc(b[:28]) != number(b[28:]) {
 		return nil, fmt.Errorf("%w: it is not the beginning of a log of version 2", wal.ErrCorrupt)
 	}
 	// begins reports whether a record begins at an offset.

@@ -111,8 +111,8 @@ func isOffline() bool { return js.Global().Get("navigator").Get("onLine").Equal(
 func (p *Page) watchLocalNetwork() (denied func() bool) {
 	signal, err := url.Parse(p.Signal)
 	navigator, name := js.Global().Get("navigator"), "local-network"
-	if err != nil || p.Signal == "" || strings.Contains(p.Base, "://"+signal.Host+"/") ||
-		!navigator.Get("permissions").Truthy() {
+	usesOtherHost := err == nil && p.Signal != "" && !strings.Contains(p.Base, "://"+signal.Host+"/")
+	if !usesOtherHost || !navigator.Get("permissions").Truthy() {
 		return nil
 	}
 	if isLoopback(p.Signal) {

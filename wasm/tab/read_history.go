@@ -117,7 +117,10 @@ func (inc *incarnation) handleRead(from raft.ID, frame []byte) {
 			r.snapshot, r.readers = state.values.Snapshot(), map[raft.ID]time.Duration{}
 		}
 	}
-	if _, known := r.readers[from]; offset < 0 || offset >= len(r.snapshot) || offset > 0 && !known {
+	_, known := r.readers[from]
+	outOfRange := offset < 0 || offset >= len(r.snapshot)
+	skipsBeginning := offset > 0 && !known
+	if outOfRange || skipsBeginning {
 		return
 	}
 	end := min(offset+readPart, len(r.snapshot))

@@ -6,8 +6,7 @@ var checkMutants = []mutant{
 	{name: "reply to a round that never began accepted", rule: "check: impossible messages",
 		old: "if m.Round > c.reads.round {", new: "if false {"},
 	{name: "vote counted before it was requested", rule: "check: impossible messages",
-		old: "if c.role == Candidate && m.Term == c.currentTerm && !m.Reject && c.saves.durable < c.voteSeq {",
-		new: "if false {"},
+		old: "if countsAsVote && c.saves.durable < c.voteSeq {", new: "if countsAsVote && false {"},
 	{name: "committed entry may be changed", rule: "check: impossible messages",
 		old: "if c.contradicts(&m, Position{e.Term, e.Index}) {", new: "if false {"},
 	{name: "any entry matches a compacted one", rule: "check: impossible messages",
@@ -37,7 +36,7 @@ var checkMutants = []mutant{
 	{name: "snapshot may change a committed entry", rule: "check: impossible messages",
 		old: "case c.contradicts(m, Position{m.LogTerm, m.LogIndex}):", new: "case false:"},
 	{name: "chunk without a term accepted", rule: "check: impossible messages",
-		old: "m.LogIndex == 0 || m.LogTerm == 0 || m.LogTerm > m.Term ||", new: "m.LogIndex == 0 ||"},
+		old: "m.LogIndex == 0 || m.LogTerm == 0 || m.LogTerm > m.Term", new: "m.LogIndex == 0"},
 	{name: "snapshot with a bad configuration accepted", rule: "check: impossible messages",
 		old: "_, err := DecodeConfiguration(k.Configuration)\n\treturn err", new: "return nil"},
 }

@@ -162,7 +162,7 @@ var scriptedMutants = []script{
 	{"node.TestServerWithAnotherHistoryIsIgnored", []patch{
 		{"messages come from another history", "node/frames.go", "if n.diverged(peer) {", "if false {"},
 		{"messages go to another history", "node/ready.go", "if !n.diverged(to) {", "if true {"},
-		{"another history proves a loss", nodeReport, " && !(n.cfg.Repair && n.diverged(from))", ""},
+		{"another history proves a loss", nodeReport, "ignored := n.cfg.Repair && n.diverged(from)", "ignored := false"},
 	}},
 	{"node.TestRefusalOfAHistoryIsMutual", []patch{
 		{"a rival may connect", nodeRivals, "return false, recovery.ErrOtherHistory", ""},
