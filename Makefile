@@ -62,7 +62,7 @@ test-js: ## the packages that run in pages again, under GOOS=js in Node
 	$(DEV)
 test-browser: ## the complete site in Chromium, Firefox and WebKit
 	$(DEV)
-test-nightly: ## searches and slow tests; GROUP=servers, guards, repeat, mutants, lab, browsers, release or benchmarks
+test-nightly: ## searches and slow tests; GROUP=browsers selects one of the groups in www/dev/nightly.go
 	$(DEV)
 lint: ## gofmt, go mod tidy, go vet (also for macOS and Windows), staticcheck, Prettier, TypeScript, ESLint and actionlint
 	$(DEV)

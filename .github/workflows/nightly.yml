@@ -23,6 +23,7 @@ jobs:
         include:
           - { name: servers, command: make test-nightly GROUP=servers }
           - { name: guards, command: make test-nightly GROUP=guards }
+          - { name: server-guards, command: make test-nightly GROUP=server-guards }
           - { name: repeat, command: make test-nightly GROUP=repeat }
           - { name: mutants, command: make test-nightly GROUP=mutants }
           - { name: lab, command: make test-nightly GROUP=lab }

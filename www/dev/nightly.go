@@ -1,7 +1,7 @@
 package main
 
 // The nightly tier is a few fixed groups, which .github/workflows/nightly.yml runs as separate jobs. On two cores, keep
-// each group below 40 minutes, and all together below three hours.
+// each group below 40 minutes: split a group that takes longer, and do not make it check less.
 
 import (
 	"errors"
@@ -24,7 +24,9 @@ type group struct {
 var groups = []group{
 	// This group also runs the gate's tests of its packages, with the fresh seed and in their long forms.
 	{"servers", func(t test) bool { return native("fast", "long", "nightly")(t) && !isOfLab(t) }, thenMake("sim")},
-	{"guards", func(t test) bool { return path.Dir(t.file) == "raft/internal/mutation" }, thenMake("mutate")},
+	// The core's mutants are in files without a folder, and all others in files with one.
+	{"guards", isOfGuards, thenMake("mutate", `RUN=^[a-z]+\.go`)},
+	{"server-guards", isOfGuards, thenMake("mutate", "RUN=/")},
 	{"repeat", func(t test) bool { return t.tier == "fast" && slices.Contains(clusterPackages, path.Dir(t.file)) },
 		runRepeatedly},
 	{"mutants", func(t test) bool { return t.tier == "nightly" && isOfMutants(t) }, runUncached},
@@ -63,6 +65,8 @@ func isOfLab(t test) bool {
 	return strings.HasPrefix(t.file, "raft/lab/") || t.module == "." && strings.HasPrefix(t.file, "www/")
 }
 
+func isOfGuards(t test) bool { return path.Dir(t.file) == "raft/internal/mutation" }
+
 func isOfMutants(t test) bool { return path.Dir(t.file) == "raft/lab/tool/mutants" }
 
 func isOfRelease(t test) bool {
@@ -82,13 +86,13 @@ func runRepeatedly(r *testRun, tests []test) error {
 	return r.goTest(r.shell, tests, "-count="+setting("ROUNDS", "12"))
 }
 
-// thenMake returns a function that runs tests and then, unless RUN or PKG has narrowed them, a target of the Makefile.
-func thenMake(target string) func(*testRun, []test) error {
+// thenMake returns a function that runs tests and then, unless RUN or PKG has narrowed them, make with the arguments.
+func thenMake(args ...string) func(*testRun, []test) error {
 	return func(r *testRun, tests []test) error {
 		if err := runUncached(r, tests); err != nil || r.pattern+r.folder != "" {
 			return err
 		}
-		return r.with("FIRST="+r.seed+"0000").check("make", target)
+		return r.with("FIRST="+r.seed+"0000").check("make", args...)
 	}
 }
 
@@ -143,7 +147,7 @@ func (r *testRun) runGroups(groups []group, name string) error {
 }
 
 // untaggedRelease is the commit of the last release that was made before releases had tags.
-const untaggedRelease = "ffe65fcf"
+const untaggedRelease = "7aa63890"
 
 // lastRelease returns the highest release that was made from an ancestor of this commit, which is the benchmarks'
 // baseline. A release's tag is on no branch, but its parent is.
