@@ -336,8 +336,8 @@ func (c *Core) handleAppendReply(m Message) {
 // follower's hint, and skips our entries whose terms are later than the follower's term there. It ignores stale
 // rejections, and those of heartbeats that have overtaken entries.
 func (c *Core) handleRefusal(p *progress, m Message) {
-	answersEarlierProbe := p.probing && m.LogIndex != p.next-1
-	stale := m.LogIndex <= p.match || p.snapshot != nil || answersEarlierProbe
+	notForCurrentProbe := p.probing && m.LogIndex != p.next-1
+	stale := m.LogIndex <= p.match || p.snapshot != nil || notForCurrentProbe
 	overtook := !p.probing && c.mayBeInFlight(p)
 	if stale || overtook {
 		return

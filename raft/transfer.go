@@ -91,9 +91,9 @@ func (c *Core) stepDownToBest() {
 
 // handleTimeoutNow starts an election at the leader's request, if this server is a voter.
 func (c *Core) handleTimeoutNow(m Message) {
-	fromLeader := c.leader == m.From || c.leader == None
+	noOtherLeader := c.leader == m.From || c.leader == None
 	eligible := c.Configuration().IsVoter(c.cfg.ID) && c.mayCampaign()
-	if fromLeader && c.role != Candidate && eligible {
+	if noOtherLeader && c.role != Candidate && eligible {
 		c.becomeCandidate(true)
 	}
 }

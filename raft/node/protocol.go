@@ -31,8 +31,8 @@ func (n *Node) outdatedMembers() (old []raft.ID) {
 	for _, id := range n.core.Configuration().Members() {
 		protocol, heard := n.protocols[id]
 		announcedOld := heard && protocol < n.protocol
-		silentPeer := !heard && id != n.cfg.ID
-		if announcedOld || silentPeer && presumedOld {
+		announcedNothing := !heard && id != n.cfg.ID
+		if announcedOld || announcedNothing && presumedOld {
 			old = append(old, id)
 		}
 	}

@@ -156,7 +156,8 @@ func (inc *incarnation) compareHistories() {
 	}
 }
 
-// isBestOfStuckCluster reports whether this server's cluster is stuck, and server id has its most up-to-date log.
+// isBestOfStuckCluster reports whether this server's cluster is stuck, and server id has the most up-to-date log among
+// its connected servers.
 func (inc *incarnation) isBestOfStuckCluster(id raft.ID) bool {
 	return inc.s.isStuck() && inc.bestLogSource() == id
 }

@@ -43,6 +43,6 @@ var transferMutants = []mutant{
 	{name: "the target's votes are not forced", rule: "dissertation 3.10: the target may disturb",
 		old: "c.becomeCandidate(true)", new: "c.becomeCandidate(false)"},
 	{name: "TimeoutNow from any server is obeyed", rule: "dissertation 3.10: the leader asks",
-		old: "fromLeader := c.leader == m.From || c.leader == None", new: "fromLeader := true",
+		old: "noOtherLeader := c.leader == m.From || c.leader == None", new: "noOtherLeader := true",
 		survives: "check has already rejected a TimeoutNow from any server but the term's leader"},
 }
