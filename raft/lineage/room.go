@@ -15,7 +15,8 @@ import (
 // Only checksums along one log prove that: two sides that each sell an item have equal data, but different writes.
 
 const (
-	// MaxRoomAncestry replaces MaxAncestry in a room, where people may continue alone at every visit.
+	// MaxRoomAncestry replaces MaxAncestry in a room, where people may continue alone at every visit. A device that has
+	// missed more new histories than this reports a conflict, even if it would lose nothing.
 	MaxRoomAncestry = 256
 	// maxDiscarded limits Record.Discarded. A history that was discarded earlier causes a conflict again.
 	maxDiscarded = 8

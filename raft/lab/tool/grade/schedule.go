@@ -36,7 +36,7 @@ func (p *Points) Schedule() (groups []Group, cpu time.Duration) {
 // buildTime is the typical CPU time for compiling a submission to WebAssembly, and from there to native code.
 const buildTime = 20 * time.Second
 
-// slowRun returns the mean CPU time of a test's runs. For a Raft, it covers the slowest one in the manual's benchmarks.
+// slowRun returns the mean CPU time of a test's runs. For a Raft, it allows for the slowest of eight public Rafts.
 func (p *Points) slowRun(t *Test) time.Duration {
 	_, unknown := suite.Find(t.ID)
 	switch {
