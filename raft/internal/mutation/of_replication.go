@@ -141,7 +141,7 @@ var replicationMutants = []mutant{
 	{name: "a refusal older than matchIndex ends the pipeline", rule: "5.3: late refusals",
 		old: "stale := m.LogIndex <= p.match ||", new: "stale :="},
 	{name: "a refusal ends the snapshot", rule: "snapshot.go",
-		old: "|| p.snapshot != nil || notForCurrentProbe", new: "|| answersEarlierProbe",
+		old: "|| p.snapshot != nil || notForCurrentProbe", new: "|| notForCurrentProbe",
 		survives: "while a snapshot is sent the server is probed and nextIndex stays matchIndex + 1, so that no " +
 			"refusal passes the other two conditions"},
 	{name: "a duplicate refusal counts twice", rule: "5.3: late refusals", bugs: []int{35},
