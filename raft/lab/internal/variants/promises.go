@@ -29,10 +29,17 @@ func (rf *Raft) CondInstallSnapshot(term, index int, snapshot []byte) bool { ret
 
 // PersistBytes returns`),
 		}},
+	// Here a candidate that cannot win resets the timer of the server that can, so an election may take many rounds.
+	// With the textbook's timeouts, too few rounds fit into the 10 s that a test allows, and Persist22C fails in about
+	// one run of sixteen.
 	{Name: "restarts-timer-at-a-higher-term",
 		Belief: "Adopting a higher term resets the election timer, as in etcd's raft.",
-		Patches: []Patch{patch("raft.go", "rf.votedFor = nobody", `rf.votedFor = nobody
-	rf.resetElectionTimer()`)}},
+		Patches: []Patch{
+			patch("raft.go", "rf.votedFor = nobody", `rf.votedFor = nobody
+	rf.resetElectionTimer()`),
+			patch("election.go", "electionTimeoutMin   = 700", "electionTimeoutMin   = 300"),
+			patch("election.go", "electionTimeoutRange = 500", "electionTimeoutRange = 300"),
+		}},
 	{Name: "votes-do-not-reset-the-timer", Belief: "The new leader's heartbeat will arrive soon enough.",
 		Patches: []Patch{patch("election.go", "		rf.resetElectionTimer()\n", "")}},
 	{Name: "saves-after-the-go-calls",

@@ -66,6 +66,9 @@ func TestEveryVariantPassesASample(t *testing.T) {
 		pass(t, Variant{Name: v.Name}, programs[v.Name],
 			builder.Options{Run: tests, Seed: suite.FirstLate, Count: 1})
 	}
+	// With the textbook's timeouts, this variant elects no leader in time with these seeds.
+	slow := Variant{Name: "restarts-timer-at-a-higher-term"}
+	pass(t, slow, programs[slow.Name], builder.Options{Run: "Persist22C", Seed: 3_000_027, Count: 3})
 }
 
 // Every variant and the textbook pass the short scenarios, and all tests except the slowest one. Half of the seeds,
