@@ -184,6 +184,7 @@ func (o *Observer) onHandled(c *call, s *server) {
 		s.timer.maybeResetAt = o.now
 		s.mayAccept(c)
 		s.log.forget(o.now)
+		s.installed = c.lastEntry()
 	}
 	delete(s.handling, c)
 	c.carries = s.outgoingKnowledge()

@@ -102,15 +102,20 @@ func (p *progress) sendEntries(a agreement, follower int8) *Finding {
 		return p.stalled(a.leader, e, sentField(entriesField), notReplicated+"accepted its AppendEntries with %s",
 			a.index, follower, a.term, seconds(e.at), quote(e))
 	}
-	s := p.servers[follower]
-	hasPrevious := e.args.index <= 0 || s.log.has(entryID{e.args.index, p.modelTerm(e.args.logTerm)})
+	s, previous := p.servers[follower], entryID{e.args.index, p.modelTerm(e.args.logTerm)}
+	followsSnapshot := previous.index > 0 && previous == s.installed && previous.index == s.lastApplied
+	hasPrevious := previous.index <= 0 || s.log.has(previous) || followsSnapshot
 	if hasPrevious && s.term <= a.term { // a server in a later term is right to reject
 		p.suspect(AppendRefused, assumeIndexes, int(follower), "rejected AppendEntries with %s", e.args.logFields())
 	}
 	if f := p.deposedWhileBackingUp(a, e); !hasPrevious && f != nil {
 		return f
 	}
-	return p.stalled(follower, e, rejected, "rejected AppendEntries from server %d in term %d, at %s, and has not "+
+	why := rejected
+	if followsSnapshot { // the follower is wrong even if its own log has another entry there
+		why = refused
+	}
+	return p.stalled(follower, e, why, "rejected AppendEntries from server %d in term %d, at %s, and has not "+
 		"accepted index %d in that term since; the request had %s", a.leader, a.term, seconds(e.at), a.index, quote(e))
 }
 

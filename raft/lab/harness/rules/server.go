@@ -86,6 +86,7 @@ type volatile struct {
 	// request whose entries end before the server's log does. A buggy follower truncates its log after such a request.
 	shortOfAcked, shortOfLog *call
 
+	installed   entryID // the last entry of the snapshot that a leader has sent to the server most recently
 	lastApplied int
 }
 

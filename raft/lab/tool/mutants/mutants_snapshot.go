@@ -99,7 +99,7 @@ var snapshotMutants = []Mutant{
 	{Name: "log-kept-after-installsnapshot",
 		Belief:  "InstallSnapshot changes the service's state, but not the log.",
 		Patches: []Patch{{"snapshot.go", "rf.compactTo(index, term)", "rf.snapshotIndex = index"}},
-		Test:    "SnapshotInstall2D", Rule: rules.LogMisstated, Seeds: 10},
+		Test:    "SnapshotInstall2D", Rule: rules.AppendRefused, Also: []rules.Rule{rules.LogMisstated}, Seeds: 10},
 	{Name: "snapshot-saved-in-the-state", Belief: "The snapshot is part of Raft's state, so it is encoded with it.",
 		Patches: []Patch{
 			{"persist.go", "rf.snapshotIndex, rf.log} {", "rf.snapshotIndex, rf.log, rf.snapshot} {"},

@@ -42,6 +42,7 @@ var sample = []string{
 	"votes-counted-twice", "timer-not-reset-by-append", "log-not-compared", "never-backs-up", "log-not-saved",
 	"lastapplied-set-afterwards", "snapshot-rolls-back", "lock-taken-twice",
 	"start-not-implemented", "snapshot-saved-in-the-state", "handler-waits-for-ticker",
+	"log-kept-after-installsnapshot",
 }
 
 // buildMutants compiles mutants, and returns the path of each program by name.
