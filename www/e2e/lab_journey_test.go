@@ -69,8 +69,9 @@ func closeLeaderOfOwnRaft(t *testing.T, host *tab) {
 	tabs := []*tab{host}
 	for _, seat := range []string{"S1", "S2"} {
 		host.front()
-		host.clickText("lab-seat summary", seat)
-		moved := b.adopt(newTab(t, b.pages, func() { host.clickText("lab-seat [open] button", "Move to a new tab") }))
+		// A move can cause an election, whose news shifts the rows, so a click might land beside its target.
+		host.pressEnterOn("lab-seat summary", seat)
+		moved := b.adopt(newTab(t, b.pages, func() { host.pressEnterOn("lab-seat [open] button", "Move to a new tab") }))
 		moved.front()
 		for _, words := range []string{seat, "forgot everything", "Part C"} {
 			waitText(t, moved, "section.trouble", words, labBuildTimeout)
@@ -98,6 +99,17 @@ func closeLeaderOfOwnRaft(t *testing.T, host *tab) {
 	for _, tb := range except(tabs, leader) {
 		tb.close()
 	}
+}
+
+// pressEnterOn is like clickText, but uses the keyboard, so it works while the layout changes.
+func (tb *tab) pressEnterOn(selector, text string) {
+	tb.t.Helper()
+	waitTrue(tb.t, tb, fmt.Sprintf("%q to have the focus", text), loadTimeout, fmt.Sprintf(`(() => {
+		const target = document.querySelector(%q);
+		target.focus();
+		return document.activeElement === target;
+	})()`, tb.waitClickable(selector, text)))
+	tb.press(kb.Enter)
 }
 
 // enterUntilDrawn types a command into a lab room's console until the ring shows it as committed at n servers. On a busy
