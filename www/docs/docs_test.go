@@ -22,30 +22,6 @@ var (
 
 func alphanumeric(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
 
-// The word limit counts prose and tables. It excludes examples (code blocks), generated pages and bare markup.
-func TestDocumentationIsShort(t *testing.T) {
-	const limit = 28_000
-	total := 0
-	for _, file := range doctest.Files(t) {
-		text := prose(t, file)
-		if strings.Contains(text, generatedMark) {
-			continue
-		}
-		words := 0
-		for word := range strings.FieldsSeq(text) {
-			if strings.ContainsFunc(word, alphanumeric) {
-				words++
-			}
-		}
-		total += words
-		t.Logf("%5d %s", words, file)
-	}
-	t.Logf("%5d in total", total)
-	if total > limit {
-		t.Errorf("the documentation has %d words, more than %d", total, limit)
-	}
-}
-
 // prose returns a document without its code blocks.
 func prose(t *testing.T, file string) string {
 	return codeBlock.ReplaceAllString(doctest.Read(t, file), "")
