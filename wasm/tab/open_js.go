@@ -24,6 +24,9 @@ type Page struct {
 	// fragment. Fragment names the room.
 	Signal, Base, Fragment string
 	Hidden                 bool
+	// Continues is set if the page starts this server by itself, in the room that it is already in: after a thaw, in
+	// place of a server that ended, or as an extra. Only the user's visits change the browser's default room.
+	Continues bool
 	// Storage is the name of the browser's storage: see disk.Open.
 	Storage  string
 	Settings view.Settings
@@ -84,7 +87,7 @@ func (p *Page) openRoom() (*disk.Disk, Config, error) {
 	if err != nil {
 		return nil, Config{}, err
 	}
-	room, known, err := chooseRoom(d, p.Fragment)
+	room, known, err := p.chooseRoom(d)
 	device := newID()
 	if err == nil {
 		device, err = d.DeviceOr(device)

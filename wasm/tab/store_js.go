@@ -27,12 +27,12 @@ type browserStore struct {
 	archived   atomic.Pointer[[]view.Kept]
 }
 
-// chooseRoom returns the room named by the URL fragment, and its stored record. #new creates a room, and #new=class
+// chooseRoom returns the room named by the page's fragment, and its stored record. #new creates a room, and #new=class
 // creates one for a class. Without a fragment it returns this browser's default room, creating it if necessary.
-func chooseRoom(d *disk.Disk, fragment string) (room client.Room, known disk.Room, err error) {
-	link := input.FindLink(fragment, "room")
-	if len(fragment) > 1 && !link.Has("new") {
-		return invitedTo(d, fragment)
+func (p *Page) chooseRoom(d *disk.Disk) (room client.Room, known disk.Room, err error) {
+	link := input.FindLink(p.Fragment, "room")
+	if len(p.Fragment) > 1 && !link.Has("new") {
+		return p.invitedTo(d)
 	}
 	room = client.RandomRoom()
 	fresh := disk.Room{ID: room.ID(), Link: room.Fragment(), Made: true, Used: disk.Now()}
@@ -48,13 +48,17 @@ func chooseRoom(d *disk.Disk, fragment string) (room client.Room, known disk.Roo
 	return room, known, err
 }
 
-// invitedTo returns the room of a link, with the newest key that this browser knows.
-func invitedTo(d *disk.Disk, fragment string) (room client.Room, known disk.Room, err error) {
-	room, err = client.ParseFragment(fragment)
+// invitedTo returns the room of the page's link, with the newest key that this browser knows.
+func (p *Page) invitedTo(d *disk.Disk) (room client.Room, known disk.Room, err error) {
+	room, err = client.ParseFragment(p.Fragment)
 	if err != nil {
 		return room, known, err
 	}
-	known, err = d.PutRoom(disk.Room{ID: room.ID(), Used: disk.Now()})
+	record := disk.Room{ID: room.ID()}
+	if !p.Continues {
+		record.Used = disk.Now()
+	}
+	known, err = d.PutRoom(record)
 	if err != nil || known.Link == "" {
 		return room, known, err
 	}

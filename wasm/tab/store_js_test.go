@@ -97,7 +97,7 @@ func TestChooseRoom(t *testing.T) {
 	defer d.Close()
 	choose := func(fragment string) (client.Room, bool) {
 		t.Helper()
-		room, known, err := chooseRoom(d, fragment)
+		room, known, err := (&Page{Fragment: fragment}).chooseRoom(d)
 		must.Succeed(t, err)
 		return room, known.Made && !known.Class
 	}
@@ -142,6 +142,30 @@ func TestChooseRoom(t *testing.T) {
 	for _, fragment := range []string{"#new", "#new."} {
 		if room, made := choose(fragment); room.ID() == own.ID() || !made {
 			t.Errorf("by %s a new room is %+v, made here: %v", fragment, room, made)
+		}
+	}
+}
+
+func TestOnlyAVisitChangesTheDefaultRoom(t *testing.T) {
+	d := testDisk(t)()
+	defer d.Close()
+	older, newer := client.RandomRoom(), client.RandomRoom()
+	for i, room := range []client.Room{older, newer} {
+		_, err := d.PutRoom(disk.Room{ID: room.ID(), Link: room.Fragment(), Made: true, Used: float64(i + 1)})
+		must.Succeed(t, err)
+	}
+	for _, step := range []struct {
+		page Page
+		want client.Room
+	}{
+		{Page{Fragment: older.Fragment(), Continues: true}, newer},
+		{Page{Fragment: newer.Fragment(), Continues: true}, newer},
+		{Page{Fragment: older.Fragment()}, older},
+	} {
+		_, _, err := step.page.chooseRoom(d)
+		must.Succeed(t, err)
+		if got, _, err := new(Page).chooseRoom(d); got != step.want || err != nil {
+			t.Errorf("after %+v, the default room is %s, want %s: %v", step.page, got.Name, step.want.Name, err)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -21,7 +22,7 @@ type Room struct {
 	Class bool `json:"class"`
 	// Bootstrapper is the server that bootstraps the cluster: see Disk.Bootstraps.
 	Bootstrapper raft.ID `json:"founder"`
-	// Used is when this browser was last in the room, in Unix milliseconds.
+	// Used is when the user last opened the room, in Unix milliseconds.
 	Used float64 `json:"used"`
 }
 
@@ -62,13 +63,13 @@ func (d *Disk) Bootstraps(room string, id raft.ID) (bootstraps bool, err error) 
 }
 
 // PutRoom records the use of a room, and returns the stored Room. If the room is already stored, it updates only the
-// field Used, since an old link must not replace the newest link.
+// field Used, since an old link must not replace the newest link. A zero Used keeps the stored time.
 func (d *Disk) PutRoom(room Room) (known Room, err error) {
 	err = d.changeRoom(room.ID, func(r *Room) {
 		if r.ID == "" {
 			*r = room
 		}
-		r.Used = room.Used
+		r.Used = cmp.Or(room.Used, r.Used)
 		known = *r
 	})
 	return known, err

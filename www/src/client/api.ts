@@ -652,6 +652,8 @@ export interface Page {
   /** The fragment, which names the room. "" means the room used last, and "#new" a new one. */
   fragment: string;
   hidden: boolean;
+  /** Set if the page starts this server by itself, so that the room does not become the one used last. */
+  continues?: boolean;
   /** See Options.storage. */
   storage: string;
   quorum?: Options["quorum"];

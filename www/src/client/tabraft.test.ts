@@ -49,6 +49,7 @@ Object.assign(globalThis, {
   sessionStorage,
   matchMedia: () => ({ matches: false }),
 });
+Object.defineProperty(globalThis, "navigator", { value: {}, configurable: true });
 
 /** Keeps the closed pages of earlier tests from returning. */
 function dropClosedPages(): void {
@@ -103,6 +104,19 @@ test("a page restored from the back/forward cache restarts its server in the sam
   assert.equal(IdleWorker.all.length, 2);
   assert.deepEqual(IdleWorker.all[1]!.page.memory, { "tabraft/r": "id" });
   assert.equal(IdleWorker.all[1]!.page.fragment, "#room=r&key=k");
+  page.dispatchEvent(new Event("pagehide"));
+});
+
+test("only a load and Back count as a visit of the room", () => {
+  setUp();
+  for (const event of ["freeze", "resume"]) document.dispatchEvent(new Event(event));
+  IdleWorker.all[1]!.tell({ events: [{ kind: "again" }] });
+  for (const event of ["pagehide", "pageshow"]) page.dispatchEvent(new Event(event));
+  IdleWorker.all[3]!.tell({ events: [{ kind: "extras", data: ["b"] }] });
+  assert.deepEqual(
+    IdleWorker.all.map((server) => server.page.continues),
+    [false, true, true, false, true],
+  );
   page.dispatchEvent(new Event("pagehide"));
 });
 

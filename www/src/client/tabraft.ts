@@ -15,6 +15,9 @@ import { Server, type ServerFiles } from "./server";
 const closeGrace = 10;
 const leaderCloseGrace = 30;
 
+/** Why a page starts a server. "back" is a return from the back/forward cache. */
+type Cause = "first" | "back" | "thaw" | "again" | "extra";
+
 /** Starts the server. The first "state" event means that the server is up, and an "end" event that it cannot run. */
 export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">): Client {
   let stop = (): void => {};
@@ -32,13 +35,13 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
   const listeners: [EventTarget, string, () => void][] = [
     [document, "visibilitychange", () => notify("hidden", { on: document.hidden })],
     [window, "online", () => notify("retry")],
-    [window, "pagehide", closeUntilReturn], // the back/forward cache may restore the page
+    [window, "pagehide", () => closeUntilReturn("back")], // the back/forward cache may restore the page
     // A frozen page would keep its servers locked, so that no other tab could take them over.
-    [document, "freeze", () => staysStopped(client.state()) || closeUntilReturn()],
+    [document, "freeze", () => staysStopped(client.state()) || closeUntilReturn("thaw")],
   ];
 
   /** Closes the page's servers before it stops running, and starts again when it returns. */
-  function closeUntilReturn(): void {
+  function closeUntilReturn(cause: Cause): void {
     server.prepareToClose();
     extras.prepareToClose();
     notify("leave");
@@ -46,20 +49,21 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
     while (performance.now() < until); // the servers keep running in their Workers
     stop();
     extras.stop();
-    onReturn(() => begin(true));
+    onReturn(() => begin(cause));
   }
 
   /** Returns the configuration for the next server. */
-  function now(): Page {
+  function now(cause: Cause): Page {
     const last = client.state(); // the state of the previous server, if there was one
     if (last?.room.link) page = { ...page, fragment: new URL(last.room.link).hash, settings: last.settings };
-    return { ...page, hidden: document.hidden, memory: rememberedInTab() };
+    const continues = Boolean(last?.room.link) && cause !== "back";
+    return { ...page, continues, hidden: document.hidden, memory: rememberedInTab() };
   }
 
-  function begin(isResumed = false): void {
+  function begin(cause: Cause): void {
     server = new Server<string>(
       parts,
-      { ...now(), ephemeral: Object.fromEntries(ephemeral) },
+      { ...now(cause), ephemeral: Object.fromEntries(ephemeral) },
       (batch) => client.receive(batch),
       (details) => {
         stop();
@@ -75,21 +79,21 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
       for (const [target, event, fn] of listeners) target.removeEventListener(event, fn);
     };
     for (const [target, event, fn] of listeners) target.addEventListener(event, fn);
-    client.open((calls) => server.post(calls), isResumed);
+    client.open((calls) => server.post(calls), cause === "back" || cause === "thaw");
   }
 
   client.on("remember", ({ key, value }) => rememberInTab(key, value));
   client.on("ephemeral", ({ key, held }) => (held ? ephemeral.set(key, held) : ephemeral.delete(key)));
   client.on("stored", persistStorage);
-  client.on("extras", (ids) => extras.run(ids, { ...now(), host: client.state().id }));
+  client.on("extras", (ids) => extras.run(ids, { ...now("extra"), host: client.state().id }));
   client.on("no extras", () => extras.stop());
   client.on("resigning", () => extras.notify("resign"));
   client.on("state", (state) => extras.update(state));
   client.on("again", () => {
     stop();
-    begin();
+    begin("again");
   });
-  begin();
+  begin("first");
   return client;
 }
 
