@@ -62,7 +62,11 @@ func TestComponentsInVitest(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	p := projectWith(t, archive(t), "vitest", "jsdom", "@testing-library", "react", "react-dom")
-	p.write("hooks.test.jsx", doctest.Read(t, nodeTests+"hooks.test.jsx"))
+	for _, name := range []string{"hooks.test.jsx", "address.test.jsx"} {
+		p.write(name, doctest.Read(t, nodeTests+name))
+	}
+	// Vitest can replace join() only for the modules that it transforms.
+	p.write("vitest.config.js", `export default { test: { server: { deps: { inline: [/npm.react\.js/] } } } }`)
 	example := ""
 	for _, name := range []string{"poker.jsx", "poker.test.jsx"} {
 		text := doctest.Read(t, "www/examples/"+name)

@@ -3,12 +3,15 @@
 
 "use client";
 
-import { createContext, createElement, useContext, useEffect, useMemo, useSyncExternalStore } from "react";
+import { createContext, createElement, Fragment, startTransition } from "react";
+import { useContext, useEffect, useMemo, useReducer, useSyncExternalStore } from "react";
 import type { ReactElement, ReactNode } from "react";
 import { join, type Definition, type MachineStatus, type Options, type Tabraft } from "tabraft";
 import { roomStatus } from "../status";
 import { failure } from "../store";
 import { Address, addressOf } from "./address";
+import { RoomChanges, useBinding, useCommitEffect, type Routing } from "./binding";
+import { boundCluster } from "./bound-cluster";
 import { nothing, useView } from "./resources";
 import { dispatcher, idOf, machineSource, roomSource, watchSource, type RoomSource } from "./sources";
 import { tabRoom } from "./tab-room";
@@ -19,18 +22,41 @@ export type Status = MachineStatus & { cluster: Tabraft | undefined };
 interface Provision {
   options?: Options | undefined;
   cluster?: Tabraft | undefined;
-  address?: Address | undefined;
+  routing?: Routing | undefined;
 }
 
 const Provided = createContext<Provision>(nothing);
 const joining = { ...roomStatus(undefined), ready: false };
 const noAddress = { subscribe: () => () => {}, wanted: () => "" };
 
-function useRoomSource(own: Options | undefined, { options: provided, cluster }: Provision): RoomSource {
-  const entries = [provided, own].flatMap((options) => Object.entries(options ?? {}));
+/** Returns the room for the provider's options, an invitation and a hook's own options. The later ones override. */
+function sourceOf({ options: provided, cluster }: Provision, invitation: string, own?: Options): RoomSource {
+  const entries = [...Object.entries(provided ?? {}), ...new URLSearchParams(invitation), ...Object.entries(own ?? {})];
   const options = Object.fromEntries(entries.filter(([, value]) => value !== undefined));
   const key = JSON.stringify(["room", cluster ? idOf(cluster) : Object.entries(options).sort()]);
-  return useMemo(() => roomSource(key, options, cluster), [key]);
+  return roomSource(key, options, cluster);
+}
+
+/** Returns a room's view, and `isObsolete` for useView(). The address may change between a render and its effects. */
+function useRoomView(source: RoomSource, address: Address | undefined, wanted: string) {
+  const isObsolete = () => address !== undefined && address.wanted() !== wanted,
+    stable = useMemo(() => source, [source.key]);
+  return { room: useView(stable, isObsolete), isObsolete };
+}
+
+/** Gives a hook its room. It reads the address itself, because a router may render it without the provider. */
+function useHookRoom(own?: Options) {
+  const provision = useContext(Provided),
+    wanted = provision.routing?.address.wanted() ?? "",
+    routing = own?.room === undefined ? provision.routing : undefined,
+    source = sourceOf(provision, wanted, own),
+    binding = useBinding(routing, wanted, (invitation) => sourceOf(provision, invitation, own)),
+    { room, isObsolete } = useRoomView(source, routing?.address, wanted);
+  const cluster = useMemo(
+    () => (routing && room.cluster ? boundCluster(room.cluster, source.key, binding) : room.cluster),
+    [room.cluster, binding],
+  );
+  return { room, cluster, binding, isObsolete };
 }
 
 /** Joins a room while the provider is mounted. */
@@ -45,29 +71,40 @@ export function RoomProvider(props: {
 }): ReactElement {
   const { cluster, invitation } = props,
     { room, storage } = props.options ?? {};
-  const address = useMemo(
-    () => (invitation && !cluster ? new Address(tabRoom(storage), room === undefined) : undefined),
-    [invitation, cluster],
-  );
-  const store = address ?? noAddress,
+  const [renders, render] = useReducer((count: number) => count + 1, 0);
+  const routing = useMemo(() => {
+    if (!invitation || cluster) return undefined;
+    return { address: new Address(tabRoom(storage), room === undefined, () => startTransition(render)), commit: {} };
+  }, [invitation, cluster]);
+  const address = routing?.address,
+    store = address ?? noAddress,
     wanted = useSyncExternalStore(store.subscribe, store.wanted, store.wanted);
-  const options = { ...props.options, ...Object.fromEntries(new URLSearchParams(wanted)) };
-  const source = useRoomSource(undefined, { options, cluster });
-  const joined = useView(source).cluster; // the page stays in the room while its components come and go
+  const provision = { options: props.options, cluster, routing },
+    source = sourceOf(provision, wanted),
+    view = useRoomView(source, address, wanted), // the page stays in the room while its components come and go
+    joined = view.room.cluster;
+  useCommitEffect(() => {
+    if (view.isObsolete()) render();
+  });
   useEffect(() => {
     if (!address || !joined) return undefined;
     const update = () => address.joined(wanted, joined.state().room.link);
     update();
-    return joined.on("state", update); // a router changes the address without an event
+    return joined.on("state", update); // newLink() changes the invitation
   }, [address, wanted, joined]);
-  const value = useMemo(() => ({ options, cluster, address }), [source, address]);
-  return createElement(Provided.Provider, { value }, props.children);
+  const value = useMemo(() => provision, [source.key, routing, renders]);
+  return createElement(
+    Provided.Provider,
+    { value },
+    routing && createElement(RoomChanges, { commit: routing.commit, wanted }),
+    createElement(Fragment, null, props.children), // so that React also removes them only after RoomChanges has run
+  );
 }
 
-async function openNewRoom({ address, options }: Provision): Promise<void> {
-  if (!address) throw failure("invalid", "newRoom() needs <RoomProvider invitation>");
+async function openNewRoom({ routing, options }: Provision): Promise<void> {
+  if (!routing) throw failure("invalid", "newRoom() needs <RoomProvider invitation>");
   const cluster = await join({ ...options, room: "new", key: "" });
-  address.open(cluster.state().room.link);
+  routing.address.open(cluster.state().room.link);
   await cluster.leave(); // the provider joins for itself
 }
 
@@ -79,9 +116,10 @@ export function useRoom(): Omit<Status, "ready" | "present"> & {
   newRoom: () => Promise<void>;
 } {
   const provision = useContext(Provided),
-    { status = joining, cluster, link = "" } = useView(useRoomSource(undefined, provision));
+    { room, cluster } = useHookRoom(),
+    { status = joining, link = "" } = room;
   const newRoom = useMemo(() => () => openNewRoom(provision), [provision]);
-  return { ...status, cluster, link: link && provision.address ? addressOf(link) : link, newRoom };
+  return { ...status, cluster, link: link && provision.routing ? addressOf(link) : link, newRoom };
 }
 
 /**
@@ -97,12 +135,12 @@ export function useCluster(
   error: Error | undefined,
   status: Omit<Status, "present">,
 ] {
-  const room = useView(useRoomSource(options, useContext(Provided))),
-    { cluster, error } = room;
-  const { items } = useView(useMemo(() => cluster && watchSource(cluster, prefix), [cluster, prefix]));
+  const { room, cluster, isObsolete } = useHookRoom(options),
+    source = useMemo(() => room.cluster && watchSource(room.cluster, prefix), [room.cluster, prefix]),
+    { items } = useView(source, isObsolete);
   const ready = items !== undefined;
-  const status = useMemo(() => ({ ...joining, ...room.status, ready, cluster }), [room, ready]);
-  return [items ?? nothing, cluster, error, status];
+  const status = useMemo(() => ({ ...joining, ...room.status, ready, cluster }), [room, ready, cluster]);
+  return [items ?? nothing, cluster, room.error, status];
 }
 
 /**
@@ -115,19 +153,15 @@ export function useMachine<S, A>(
   definition: Definition<S, A>,
   options?: Options,
 ): [state: S, dispatch: (action: A) => Promise<S>, error: Error | undefined, status: Status] {
-  const source = useRoomSource(options, useContext(Provided)),
-    room = useView(source),
-    { cluster } = room;
-  const sender = useMemo(() => dispatcher(source, name, definition), [source, name, definition.version]);
-  useEffect(() => {
-    sender.isUnmounted = false;
-    return () => void (sender.isUnmounted = true);
-  }, [sender]);
-  const view = useView(useMemo(() => cluster && machineSource(cluster, name, sender.definition), [cluster, sender]));
+  const { room, cluster, binding, isObsolete } = useHookRoom(options),
+    rules = useMemo(() => definition, [binding, name, definition.version]),
+    dispatch = useMemo(() => dispatcher(binding, name, rules), [binding, name, rules]),
+    source = useMemo(() => room.cluster && machineSource(room.cluster, name, rules), [room.cluster, dispatch]),
+    view = useView(source, isObsolete);
   const status = useMemo(
     () => ({ ...joining, present: [], ...room.status, ...view.status, cluster }),
-    [room, view.status],
+    [room, view.status, cluster],
   );
-  const state = status.ready ? (view.state as S) : sender.definition.initial;
-  return [state, sender.dispatch, room.error ?? view.error, status];
+  const state = status.ready ? (view.state as S) : rules.initial;
+  return [state, dispatch, room.error ?? view.error, status];
 }

@@ -4,6 +4,7 @@ import { join, type Definition, type Machine, type MachineStatus, type Options, 
 import { Log, type Snapshot } from "../machine/log";
 import { Replacements, roomStatus, stoppedStatus, type RoomStatus } from "../status";
 import { failure } from "../store";
+import type { Binding } from "./binding";
 import { hold, isOpen, type Handle, type Source } from "./resources";
 
 const clusterIDs = new WeakMap<Tabraft, number>();
@@ -148,14 +149,12 @@ class SharedMachine<S, A> implements Handle {
  */
 const queues = new Map<string, Promise<unknown>>();
 
-interface Sender<S, A> {
-  definition: Definition<S, A>;
-  isUnmounted: boolean;
-  dispatch: (action: A) => Promise<S>;
-}
+export const hasLeft = (): Error => failure("stopped", "this page has left the room; nothing was changed");
 
-export function dispatcher<S, A>(room: RoomSource, name: string, definition: Definition<S, A>): Sender<S, A> {
-  const dispatch = async (action: A) => {
+export function dispatcher<S, A>(binding: Binding, name: string, definition: Definition<S, A>) {
+  return async (action: A): Promise<S> => {
+    const room = binding.target();
+    if (!room) throw hasLeft();
     const releases: (() => void)[] = [];
     const take = <V, H extends Handle>(source: Source<V, H>) => {
       const { handle, release } = hold(source);
@@ -164,10 +163,10 @@ export function dispatcher<S, A>(room: RoomSource, name: string, definition: Def
     };
     // An action dispatched after unmounting must not rejoin a room that the page has left. A missing room alone does
     // not show that, because the effects of child components run before this hook has joined.
-    const isLate = () => sender.isUnmounted && !isOpen(room);
+    const isLate = () => binding.isUnmounted && !isOpen(room);
     const joined = isLate() ? undefined : take(room).joined;
     const sent = Promise.resolve(queues.get(name)).then(async () => {
-      if (!joined && isLate()) throw failure("stopped", "this page has left the room");
+      if (!joined && isLate()) throw hasLeft();
       return { done: take(machineSource(await (joined ?? take(room).joined), name, definition)).dispatch(action) };
     });
     queues.set(
@@ -181,6 +180,4 @@ export function dispatcher<S, A>(room: RoomSource, name: string, definition: Def
       for (const release of releases) release(); // the page leaves the room only after its actions
     }
   };
-  const sender: Sender<S, A> = { definition, isUnmounted: false, dispatch };
-  return sender;
 }
