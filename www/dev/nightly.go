@@ -50,7 +50,10 @@ var (
 	// longLabTests are the tests of the lab tier that check more in the nightly tier.
 	longLabTests = []string{"TestServices", "TestEachFilledGapOfShardsMakesItsTestPass"}
 	// browserSearches are the other browser tests whose course depends on the seed.
-	browserSearches = []string{"TestSoak", "TestWalkThroughTheLab", "TestWalkThroughTheLessons", "TestWalkThroughRooms"}
+	browserSearches = []string{
+		"TestSoak", "TestWalkThroughTheLab", "TestWalkThroughTheLessons", "TestWalkThroughRooms",
+		"TestWalkWithReactRouter", "TestRouterGuide",
+	}
 	// installations are the browser tests that build and install tabraft as its users do.
 	installations = []string{
 		"TestRelease", "TestWholeBuildInAnUnusualPlace", "TestPackageFromGitInOtherSetups", "TestPackageInOtherBundlers",
@@ -72,6 +75,8 @@ func isOfMutants(t test) bool { return path.Dir(t.file) == "raft/lab/tool/mutant
 func isOfRelease(t test) bool {
 	return t.module == deployModule || t.module == browserModule && slices.Contains(installations, t.name)
 }
+
+func usesNext(t test) bool { return strings.HasSuffix(t.name, "Next") }
 
 func isBenchmark(t test) bool {
 	return strings.HasPrefix(t.module, "raft/bench") || slices.Contains(browserBenchmarks, t.name)
@@ -97,6 +102,11 @@ func thenMake(args ...string) func(*testRun, []test) error {
 }
 
 func searchBrowsers(r *testRun, tests []test) error {
+	if slices.ContainsFunc(tests, usesNext) && isInstalled("npm") {
+		if err := r.build(nextModules); err != nil {
+			return err
+		}
+	}
 	return r.inBrowsers(tests, r.anySite(), "MINUTES="+setting("MINUTES", "3"))
 }
 

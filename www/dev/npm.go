@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"os"
 )
@@ -10,13 +11,32 @@ var nodeModules = &artifact{
 	name: "node_modules", doing: "installing www/node_modules",
 	inputs:  []string{"www/package.json", "www/package-lock.json"},
 	outputs: []string{"www/node_modules/.package-lock.json"},
+	step:    func(sh *shell) error { return sh.installLocked("www") },
+}
+
+// nextModules are the packages for the nightly tests with Next.js, which make their projects in build/next.
+var nextModules = &artifact{
+	name: "next", doing: "installing Next.js into build/next",
+	inputs:  []string{"www/e2e/testdata/routers/package.json", "www/e2e/testdata/routers/package-lock.json"},
+	outputs: []string{"build/next/node_modules/.package-lock.json"},
 	step: func(sh *shell) error {
-		if !isInstalled("npm") {
-			return errors.New("this needs npm: install Node (https://nodejs.org)")
+		for _, name := range []string{"package.json", "package-lock.json"} {
+			text, err := os.ReadFile("www/e2e/testdata/routers/" + name)
+			if err := cmp.Or(err, writeFile("build/next/"+name, string(text))); err != nil {
+				return err
+			}
 		}
-		return sh.in("www").run("npm", "ci", "--include=dev", "--prefer-offline", "--no-audit", "--no-fund",
-			"--loglevel=error")
+		return sh.installLocked("build/next")
 	},
+}
+
+// installLocked installs the packages of a folder's lock file.
+func (sh *shell) installLocked(folder string) error {
+	if !isInstalled("npm") {
+		return errors.New("this needs npm: install Node (https://nodejs.org)")
+	}
+	return sh.in(folder).run("npm", "ci", "--include=dev", "--prefer-offline", "--no-audit", "--no-fund",
+		"--loglevel=error")
 }
 
 // linkPackage lets tests and examples in www import "tabraft". The manifest cannot declare this link, because npm would

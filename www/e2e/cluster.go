@@ -223,9 +223,9 @@ func (c *cluster[T]) ids(tabs ...T) []string {
 	return ids
 }
 
-// except returns a copy of tabs without the tab out.
-func except[T tabLike](tabs []T, out T) []T {
-	return slices.DeleteFunc(slices.Clone(tabs), func(tb T) bool { return tb == out })
+// except returns a copy of a list without the element out.
+func except[T comparable](all []T, out T) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(element T) bool { return element == out })
 }
 
 // sameLogs waits until the tabs have applied the same entries and their logs are equal.

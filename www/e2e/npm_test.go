@@ -27,18 +27,24 @@ const viteTimeout = time.Minute
 // www/package.json into it.
 func projectWith(t *testing.T, address string, packages ...string) project {
 	t.Helper()
-	if _, err := exec.LookPath("npm"); err != nil {
-		tier.Missing(t, "npm")
-	}
 	p := project{t, t.TempDir()}
-	p.write("package.json", `{"name": "mine", "private": true, "type": "module"}`)
-	p.run("npm", "install", "--offline", "--no-audit", "--no-fund", address)
+	p.install(address)
 	for _, name := range packages {
 		installed, err := filepath.Abs("../node_modules/" + name)
 		must.Succeed(t, err)
 		must.Succeed(t, os.Symlink(installed, filepath.Join(p.folder, "node_modules", name)))
 	}
 	return p
+}
+
+// install makes the empty folder a project that has tabraft from the given address.
+func (p project) install(address string) {
+	p.t.Helper()
+	if _, err := exec.LookPath("npm"); err != nil {
+		tier.Missing(p.t, "npm")
+	}
+	p.write("package.json", `{"name": "mine", "private": true, "type": "module"}`)
+	p.run("npm", "install", "--offline", "--no-audit", "--no-fund", address)
 }
 
 // newProject makes a project with bundlers. Its script react.js uses tabraft's hooks in React's strict mode.

@@ -3,53 +3,16 @@ package e2e
 import (
 	"fmt"
 	"math/rand/v2"
-	"net/http"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/chromedp/cdproto/input"
+	"github.com/chromedp/cdproto/page"
 
 	"tabraft/raft/testkit/tier"
 	"tabraft/signaling/client"
 )
-
-// roomWalkApp shows links below <RoomProvider invitation>. window.shown is the name of its room.
-const roomWalkApp = `import { createRoot } from "react-dom/client"
-import { RoomProvider, useRoom } from "tabraft/react"
-
-function Page() {
-  const { cluster, newRoom } = useRoom()
-  window.shown = cluster?.state().room.name
-  return <>
-    <a id="link" href="results">link</a> <a id="private" href="./?p" rel="noreferrer">no referrer</a>
-    <a id="blank" href="./" target="_blank">new tab</a> <a id="static" href="static">no provider</a>
-    <button id="script" onClick={() => open("results", "_blank", "noopener")}>script</button>
-    <button id="route" onClick={() => history.pushState(null, "", "routed")}>router</button>
-    <button id="new" onClick={newRoom}>new room</button> <span id="text">text</span>
-  </>
-}
-createRoot(document.querySelector("main")).render(<RoomProvider invitation><Page /></RoomProvider>)`
-
-// serveRoomWalkApp serves the application at every path but "static", which has only links.
-func serveRoomWalkApp(t *testing.T) string {
-	p := projectWith(t, archive(t), "vite", "react", "react-dom")
-	p.write("main.jsx", roomWalkApp)
-	p.page("./main.jsx")
-	p.run("node", "node_modules/vite/bin/vite.js", "build", "--base=./")
-	built, mux := filepath.Join(p.folder, "dist"), http.NewServeMux()
-	mux.Handle("/assets/", http.FileServer(http.Dir(built)))
-	mux.HandleFunc("/static", func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprint(w, `<!doctype html><a id="link" href="./">application</a>
-			<a id="blank" href="./" target="_blank">new tab</a> <a id="faq" href="#faq">FAQ</a>
-			<a id="top" href="#">top</a><script>window.shown = "none"</script>`)
-	})
-	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		http.ServeFile(w, r, filepath.Join(built, "index.html"))
-	})
-	return below(t, "/app", mux)
-}
 
 // A roomWalk is a user with several tabs, and a model of the rooms that those must show.
 type roomWalk struct {
@@ -57,9 +20,15 @@ type roomWalk struct {
 	random  *rand.Rand
 	browser *browser
 	page    string
-	friends []client.Room // nobody is in these rooms, so their invitations are dead
+	friends []client.Room
 	tabs    []*walkTab
-	own     []string // the names of the rooms that the browser has created
+	own     []string // the names of the rooms that the browser has created, the one that it opened last at the end
+	ledger  *ledger  // nil if the pages do not write
+}
+
+func newRoomWalk(t *testing.T, address string, friends []client.Room) *roomWalk {
+	return &roomWalk{t: t, random: rand.New(rand.NewPCG(tier.Seed(t), 0)), page: address, friends: friends,
+		browser: startBrowser(t, browserOptions{})}
 }
 
 type walkTab struct {
@@ -69,13 +38,16 @@ type walkTab struct {
 
 func (tb *walkTab) room() string { return tb.rooms[len(tb.rooms)-1] }
 
-// A user opens pages in all the ways of the table in react.md. Each round takes every step once, in a random order and
-// in random tabs.
+// A user opens pages in all the ways of the table in react.md. Nobody is in the friends' rooms.
 func TestWalkThroughRooms(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	w := &roomWalk{t: t, random: rand.New(rand.NewPCG(tier.Seed(t), 0)), page: serveRoomWalkApp(t),
-		browser: startBrowser(t, browserOptions{}), friends: []client.Room{client.RandomRoom(), client.RandomRoom()}}
+	p := projectWith(t, archive(t), "vite", "react", "react-dom")
+	p.write("links.jsx", routerSource(t, "links.jsx"))
+	p.write("main.jsx", routerSource(t, "without-router.jsx"))
+	p.page("./main.jsx")
+	address := below(t, "/app", withStaticPage(buildWithVite(p, "./")))
+	w := newRoomWalk(t, address, []client.Room{client.RandomRoom(), client.RandomRoom()})
 
 	// The browser starts with the last room that 7aa63890 has stored.
 	const obsolete = `localStorage["tabraft/last room/tabraft"]`
@@ -86,10 +58,15 @@ func TestWalkThroughRooms(t *testing.T) {
 	waitTrue(t, first, "the deletion of the last room", spreadTimeout, obsolete+" === undefined")
 	first.close()
 
-	steps, rounds := w.steps(), 1
+	rounds := 1
 	if tier.Enabled("nightly") {
 		rounds = 6
 	}
+	w.take(w.steps(), rounds)
+}
+
+// take takes every step once per round, in a random order and in random tabs.
+func (w *roomWalk) take(steps []roomStep, rounds int) {
 	for range rounds {
 		for _, i := range w.random.Perm(len(steps)) {
 			tb := w.tabs[w.random.IntN(len(w.tabs))]
@@ -98,7 +75,7 @@ func TestWalkThroughRooms(t *testing.T) {
 			if slices.Contains(w.own, tb.room()) && w.random.IntN(4) > 0 {
 				w.openInvitation(tb)
 			}
-			t.Logf("%v, in %s: %s", tb, tb.room(), steps[i].name)
+			w.t.Logf("%v, in %s: %s", tb, tb.room(), steps[i].name)
 			steps[i].take(tb)
 			if len(w.tabs) > 3 {
 				w.drop(w.tabs[w.random.IntN(len(w.tabs))]).close()
@@ -136,16 +113,17 @@ func (w *roomWalk) steps() []roomStep {
 		}},
 		{"follow anchors on a page without a provider, use its bookmark, and follow its link", func(tb *walkTab) {
 			w.openAnchors(tb)
-			w.viaStaticPage(tb, anOwnRoom, func() { tb.navigate(w.page + "static") })
+			w.viaStaticPage(tb, theOwnRoom, func() { tb.navigate(w.page + "static") })
 		}},
 		{"open a new tab from a page without a provider", func(tb *walkTab) {
 			w.leave(tb, "none", func() { tb.click("#static") })
-			w.add(w.browser.adopt(newTab(w.t, w.browser.pages, func() { tb.click("#blank") })), anOwnRoom)
+			w.add(w.browser.adopt(newTab(w.t, w.browser.pages, func() { tb.click("#blank") })), theOwnRoom)
 			tb.front()
 			tb.rooms = []string{w.leave(tb, tb.room(), func() { tb.click("#link") })}
 		}},
 		{"reload after a router has dropped the invitation", func(tb *walkTab) {
 			tb.click("#route")
+			waitTrue(w.t, tb, "the route", loadTimeout, `location.pathname.endsWith("/routed")`)
 			tb.rooms = []string{tb.room()}
 			tb.reload()
 			w.waitRoom(tb.tab, tb.room())
@@ -156,12 +134,13 @@ func (w *roomWalk) steps() []roomStep {
 		{"let a script open a tab", inNewTab(func(tb *walkTab) { tb.click("#script") })},
 		{"use a bookmark", func(tb *walkTab) {
 			tb.click("#text") // a recent click must not count
-			w.load(tb, anOwnRoom, func() { tb.navigate(w.page) })
+			w.load(tb, theOwnRoom, func() { tb.navigate(w.page) })
 		}},
 		{"use a bookmark in a new tab", w.bookmarkInNewTab},
 		{"use a bookmark of a page without a provider, and follow its link", func(tb *walkTab) {
-			w.viaStaticPage(tb, anOwnRoom, func() { tb.navigate(w.page + "static") })
+			w.viaStaticPage(tb, theOwnRoom, func() { tb.navigate(w.page + "static") })
 		}},
+		{"let a background tab thaw in an older own room, and use a bookmark in a new tab", w.thaw},
 		{"crash, and use a bookmark in a new tab", func(tb *walkTab) {
 			w.crash(tb)
 			w.bookmarkInNewTab(nil)
@@ -171,10 +150,8 @@ func (w *roomWalk) steps() []roomStep {
 
 // Besides a room's name, a step can expect one of these.
 const (
-	// anOwnRoom is any room that the browser has created. The walk cannot know which of them was used last, because a
-	// tab in the background also uses its room when it starts the server of a closed tab.
-	anOwnRoom = "an own room"
-	aNewRoom  = "a new room"
+	theOwnRoom = "the own room"
+	aNewRoom   = "a new room"
 )
 
 // waitRoom checks the room that a page shows first, and returns its name.
@@ -186,13 +163,33 @@ func (w *roomWalk) waitRoom(tb *tab, want string) string {
 	isOwn := slices.Contains(w.own, got)
 	isNew := !isOwn && !slices.ContainsFunc(w.friends, func(r client.Room) bool { return r.Name == got })
 	switch {
-	case want == got, want == anOwnRoom && isOwn:
+	case want == got, want == theOwnRoom && got == w.own[len(w.own)-1]:
 	case want == aNewRoom && isNew:
 		w.own = append(w.own, got)
 	default:
 		w.t.Fatalf("%v is in %s, want %s; the browser's own rooms are %v", tb, got, want, w.own)
 	}
+	w.opened(tb, got)
 	return got
+}
+
+// opened updates the model after a page has opened a room.
+func (w *roomWalk) opened(tb *tab, room string) {
+	w.t.Helper()
+	if slices.Contains(w.own, room) {
+		w.own = append(except(w.own, room), room)
+	}
+	if w.ledger != nil && room != "none" {
+		w.ledger.visit(tb, room)
+	}
+}
+
+// invitation returns a room with its latest key.
+func (w *roomWalk) invitation(name string) client.Room {
+	if w.ledger != nil && w.ledger.rooms[name].Name == name {
+		return w.ledger.rooms[name]
+	}
+	return w.friends[slices.IndexFunc(w.friends, func(r client.Room) bool { return r.Name == name })]
 }
 
 // leave runs an action that loads another document, and checks and returns that document's room.
@@ -234,7 +231,7 @@ func (w *roomWalk) openAnchors(tb *walkTab) {
 
 func (w *roomWalk) openInvitation(tb *walkTab) {
 	others := slices.DeleteFunc(slices.Clone(w.friends), func(r client.Room) bool { return r.Name == tb.room() })
-	friend := others[w.random.IntN(len(others))]
+	friend := w.invitation(others[w.random.IntN(len(others))].Name)
 	tb.navigate(friend.Link(w.page)) // at the same path, this loads no document
 	w.waitChange(tb, friend.Name)
 	tb.rooms = append(tb.rooms, friend.Name)
@@ -243,6 +240,7 @@ func (w *roomWalk) openInvitation(tb *walkTab) {
 // waitChange waits for a room in a tab whose document may stay.
 func (w *roomWalk) waitChange(tb *walkTab, want string) {
 	waitTrue(w.t, tb, "the room "+want, loadTimeout, fmt.Sprintf("window.shown === %q", want))
+	w.opened(tb.tab, want)
 }
 
 func (w *roomWalk) createRoom(tb *walkTab) {
@@ -262,7 +260,19 @@ func (w *roomWalk) goBack(tb *walkTab) {
 	w.load(tb, tb.room(), func() { tb.click("#link") })
 }
 
-func (w *roomWalk) bookmarkInNewTab(*walkTab) { w.add(w.browser.open(w.page), anOwnRoom) }
+func (w *roomWalk) bookmarkInNewTab(*walkTab) { w.add(w.browser.open(w.page), theOwnRoom) }
+
+func (w *roomWalk) thaw(tb *walkTab) {
+	w.createRoom(tb)
+	w.bookmarkInNewTab(nil)
+	w.createRoom(w.tabs[len(w.tabs)-1])
+	tb.eval(`document.addEventListener("resume", () => { window.hasThawed = true })`, nil)
+	tb.lifecycle(page.SetWebLifecycleStateStateFrozen)
+	tb.lifecycle(page.SetWebLifecycleStateStateActive)
+	waitTrue(w.t, tb, "a server after the thaw", loadTimeout, `window.hasThawed && cluster.state().role !== "stopped"`)
+	w.bookmarkInNewTab(nil)
+	w.drop(tb).close()
+}
 
 // crash ends all tabs that may share a process with the given one, after a click in it.
 func (w *roomWalk) crash(tb *walkTab) {

@@ -1,0 +1,168 @@
+package e2e
+
+// A walk through the application of the guide routers.md, under the guide's Content Security Policy.
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"strings"
+	"testing"
+
+	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/tier"
+	"tabraft/signaling/client"
+)
+
+func TestRouterGuide(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	app, blocks := newViteApp(t), doctest.Blocks(t)
+	app.addForReactRouter()
+	app.add("lists.jsx", blocks[0])
+	app.add("main.jsx", withProbes(blocks[1], "."))
+	app.policy = strings.TrimSpace(blocks[2])
+	walkThroughLists(t, app.serve(buildWithVite(app.project, "/")), app.signaling)
+}
+
+func TestRouterGuideInNext(t *testing.T) {
+	tier.Nightly(t)
+	t.Parallel()
+	app := newNextApp(t)
+	app.addForNext()
+	app.add("app/lists.jsx", doctest.Find(t, "function ListRoom"))
+	for _, code := range doctest.Blocks(t) {
+		name, _, _ := strings.Cut(strings.TrimPrefix(code, "// "), "\n")
+		if strings.Contains(code, "<Items />") {
+			code = withProbes(code, "../..")
+		}
+		app.add(name, code)
+	}
+	policy := strings.TrimSpace(doctest.Find(t, "default-src 'self'; script-src"))
+	app.policy = strings.Replace(policy, "script-src", "script-src 'unsafe-inline'", 1)
+	walkThroughLists(t, app.serve(buildWithNext(app.project)), app.signaling)
+}
+
+// A listWalk is a user with one tab, and a model of the list that it must show.
+type listWalk struct {
+	*tab
+	t       *testing.T
+	random  *rand.Rand
+	page    string
+	ledger  *ledger
+	lists   []client.Room // a friend's, and those that the user has created
+	current string
+}
+
+func walkThroughLists(t *testing.T, page string, signaling *server) {
+	w := &listWalk{tab: startBrowser(t, browserOptions{}).open(blank), t: t, random: tier.Rand(t), page: page,
+		ledger: newLedger(t), lists: startFriend(t, signaling)}
+
+	// No room opens without a key, not even the one that would be created.
+	w.navigate(page + "lists/new")
+	waitText(t, w.tab, "main", "Ask for an invitation", loadTimeout)
+	// The first key is kept even if the user signs in before the page has joined.
+	w.navigate(page + w.invitation(w.lists[0])[1:])
+	waitTrue(t, w.tab, "the key", loadTimeout, "Object.keys(localStorage).some((key) => key.startsWith('key/'))")
+	w.current = w.lists[0].Name
+	w.signIn()
+
+	steps, rounds := w.steps(), 1
+	if tier.Enabled("nightly") {
+		rounds = 3
+	}
+	for range rounds {
+		for _, i := range w.random.Perm(len(steps)) {
+			t.Logf("in %s: %s", w.current, steps[i].name)
+			steps[i].take()
+		}
+	}
+	w.ledger.check(func(room client.Room) *tab {
+		followRouterLink(w.tab, "/lists/"+room.Name)
+		return w.tab
+	})
+}
+
+type listStep struct {
+	name string
+	take func()
+}
+
+func (w *listWalk) steps() []listStep {
+	return []listStep{
+		{"create a list, and add an item", w.createList},
+		{"follow an invitation, and refresh", func() {
+			w.followInvitation()
+			refreshRouter(w.tab)
+			w.expect(w.current)
+		}},
+		{"follow an invitation, and a link without a key to the previous list", func() {
+			previous := w.current
+			w.followInvitation()
+			followRouterLink(w.tab, "/lists/"+previous)
+			w.expect(previous)
+		}},
+		{"follow an invitation, and go back", func() {
+			previous := w.current
+			w.followInvitation()
+			w.eval("history.back()", nil)
+			w.expect(previous)
+		}},
+		{"sign in", w.signIn},
+		{"open a damaged invitation, and then the list", func() {
+			w.eval(fmt.Sprintf(`location.hash = "room=%s&key=damaged"`, w.current), nil)
+			waitText(w.t, w.tab, "main", "This invitation is damaged", loadTimeout)
+			w.navigate(w.page + "lists/" + w.current)
+			w.expect(w.current)
+		}},
+	}
+}
+
+func (w *listWalk) expect(name string) {
+	w.t.Helper()
+	w.current = name
+	w.ledger.visit(w.tab, name)
+}
+
+func (w *listWalk) invitation(room client.Room) string { return room.Link("/lists/" + room.Name) }
+
+func (w *listWalk) followInvitation() {
+	room := w.lists[w.random.IntN(len(w.lists))]
+	for room.Name == w.current {
+		room = w.lists[w.random.IntN(len(w.lists))]
+	}
+	followRouterLink(w.tab, w.invitation(room))
+	w.expect(room.Name)
+}
+
+func (w *listWalk) createList() {
+	w.navigate(w.page)
+	// Next.js shows the button before it works.
+	waitTrue(w.t, w.tab, "the start page", loadTimeout, `location.pathname === "/" &&
+		Object.keys(document.querySelector("button") ?? {}).some((key) => key.startsWith("__reactProps"))`)
+	w.click("button")
+	link := waitText(w.t, w.tab, "output", "#room=", loadTimeout)
+	room := roomOfLink(w.tab, "location.href")
+	if want := w.page + w.invitation(room)[1:]; link != want {
+		w.t.Errorf("the invitation is %s, want %s", link, want)
+	}
+	w.lists = append(w.lists, room)
+	w.expect(room.Name)
+	w.click("input[name=item]")
+	w.press("milk at " + room.Name + "\r")
+	waitText(w.t, w.tab, "ul", "milk", spreadTimeout)
+}
+
+// signIn visits another origin, which redirects to the list's path as an identity provider does.
+func (w *listWalk) signIn() {
+	provider := below(w.t, "", http.HandlerFunc(func(response http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPost {
+			http.Redirect(response, r, w.page+"lists/"+w.current, http.StatusSeeOther)
+			return
+		}
+		fmt.Fprint(response, `<!doctype html><form method="post"><button>Sign in</button></form>`)
+	}))
+	w.eval(fmt.Sprintf("location.href = %q", provider), nil)
+	press(w.t, w.tab, "Sign in")
+	w.expect(w.current)
+}

@@ -1,0 +1,12 @@
+import { createRoot } from "react-dom/client";
+import { RoomProvider } from "tabraft/react";
+import { Links } from "./links.jsx";
+
+createRoot(document.querySelector("main")).render(
+  <RoomProvider invitation>
+    <Links />
+    <button id="route" onClick={() => history.pushState(null, "", "routed")}>
+      router
+    </button>
+  </RoomProvider>,
+);
