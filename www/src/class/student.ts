@@ -6,19 +6,20 @@ import { classKey } from "./entry";
 import type { Client } from "../client/client";
 import { pack } from "../learn/link";
 import { linkFields } from "../ui/link";
-import { remember, remembered } from "../client/web-storage";
+import { remembered } from "../client/web-storage";
 import { noted, noteLesson, noteWork, progress } from "../ui/progress";
 import { at, signalAddress } from "../ui/site";
 import { ClassStatus, type Connection } from "./class-status";
 import { isInLab, pathOf } from "./course";
+import { joinClass, leaveClass, memberOf } from "./enrollment";
 import { getValue } from "./facts";
 import { loadLab } from "./load-lab";
-import { inClassCluster, Member, newMembership, progressValues } from "./member";
+import { inClassCluster, progressValues } from "./member";
 import { unknownGuess } from "./question";
 import { NameDialog } from "./name-dialog";
 import { normalizeName } from "./names";
 import { newIncarnation, type Peer } from "./peer";
-import { codeOf, formatCode, idOf, keysOf, Cipher, roomOf, readKey, withSender } from "./crypto";
+import { formatCode, idOf, keysOf, Cipher, roomOf, readKey, withSender } from "./crypto";
 import { Signaling } from "./signaling";
 
 /** The maximum length of a compressed run that fits into one message. */
@@ -61,27 +62,16 @@ function joinFromLink(): string | undefined {
       .join("&");
     history.replaceState(null, "", `${location.pathname}${location.search}${rest && `#${rest}`}`);
     if (!teacher) return undefined;
-    const code = codeOf(teacher),
-      storageKey = `${classKey}.${code}`;
-    if (mine || !remembered(storageKey)) {
-      const { publicKey, secretKey } = keysOf(mine);
-      const membership = newMembership(toLink(teacher), toLink(secretKey), idOf(publicKey));
-      // A student's second device gets the name from the teacher.
-      remember(storageKey, JSON.stringify({ ...membership, unnamed: !mine }));
-    }
-    remember(classKey, code);
+    joinClass(teacher, mine);
   }
   return remembered(classKey) ?? undefined;
 }
 
 function start(): void {
   const status = document.createElement("class-status") as ClassStatus,
-    code = joinFromLink(),
-    storageKey = `${classKey}.${code}`;
+    code = joinFromLink();
   document.querySelector("tabraft-header > .theme")!.before(status);
-  const member = new Member({ read: () => remembered(storageKey), write: (text) => remember(storageKey, text) }, () =>
-    Date.now(),
-  );
+  const member = memberOf(code ?? "");
   const { membership: kept } = member,
     key = readKey(kept?.key),
     secret = readKey(kept?.secret);
@@ -225,7 +215,7 @@ function start(): void {
     id,
     link: at(`learn/#class=${toLink(key)}&me=${toLink(secret)}`),
     leave: () => {
-      remember(classKey, "");
+      leaveClass();
       location.reload();
     },
   });
