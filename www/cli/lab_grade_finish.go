@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
+	"strings"
 	"time"
 
 	"tabraft/raft/lab/tool/grade"
@@ -64,12 +64,30 @@ func (c *gradedClass) finish(all []*grade.Scorecard) error {
 	}
 	filled, err := c.writeTable(all)
 	if err == nil {
-		err = c.writeFeedback(all, filled)
+		err = c.writeFeedback(all)
 	}
 	c.list("Perhaps copied, with no effect on the points; see their notes", copied)
 	c.list("0 points, for the reasons above", zero)
 	c.list("NO GRADE yet, for the reasons above", undecided)
+	if err == nil {
+		c.printInstructions(filled)
+	}
 	return err
+}
+
+// printInstructions says how to upload the files. filled is nil without -table.
+func (c *gradedClass) printInstructions(filled *grade.Filled) {
+	table := c.tableCopy(filepath.Ext(c.table))
+	if filled != nil && filled.CSV != nil {
+		table = c.tableCopy(".csv")
+	}
+	steps := grade.Instructions(c.submissions, filled, table, filepath.Join(c.options.Folder, grade.FeedbackFile))
+	for i, step := range steps {
+		if i == 0 {
+			fmt.Fprintln(c.out, "\nTo upload:")
+		}
+		fmt.Fprintf(c.out, "  %d. %s\n", i+1, strings.ReplaceAll(step, "\n", "\n     "))
+	}
 }
 
 // printMistakes prints how many students violated each rule. As on the grades page, the total includes only the
@@ -108,7 +126,7 @@ func (c *gradedClass) writeTable(all []*grade.Scorecard) (*grade.Filled, error) 
 			return nil, err
 		}
 	}
-	c.printUpload(name, filled)
+	c.printTable(name, filled)
 	if filled.Max == 0 {
 		fmt.Fprintf(c.out, "The column has %s.\n", c.scale(filled))
 	}
@@ -116,8 +134,8 @@ func (c *gradedClass) writeTable(all []*grade.Scorecard) (*grade.Filled, error) 
 	return filled, nil
 }
 
-// printUpload says what the file with the given name holds, and what to do with it.
-func (c *gradedClass) printUpload(name string, filled *grade.Filled) {
+// printTable says what the file with the given name holds.
+func (c *gradedClass) printTable(name string, filled *grade.Filled) {
 	content, next := "is a copy of your table, with", ""
 	if filled.IsUpload && filled.CSV == nil {
 		content = "has only the"
@@ -129,16 +147,14 @@ func (c *gradedClass) printUpload(name string, filled *grade.Filled) {
 	case filled.Written == 0:
 		content, next = "has", " There is nothing to upload."
 	case filled.CSV != nil:
-		next = fmt.Sprintf(" Upload %s, which has only these grades.", c.tableCopy(".csv"))
-	default:
-		next = " Upload it."
+		next = fmt.Sprintf(" %s has only these grades.", c.tableCopy(".csv"))
 	}
 	fmt.Fprintf(c.out, "%s %s %s in the column %q.%s\n",
 		name, content, countWithNoun(filled.Written, "new grade"), filled.Column, next)
 }
 
-func (c *gradedClass) writeFeedback(all []*grade.Scorecard, filled *grade.Filled) error {
-	archive, undelivered, err := grade.Feedback(c.submissions, all, filled, c.options, reportPage)
+func (c *gradedClass) writeFeedback(all []*grade.Scorecard) error {
+	archive, undelivered, err := grade.Feedback(c.submissions, all, c.options, reportPage)
 	if err != nil {
 		return err
 	}
@@ -148,16 +164,6 @@ func (c *gradedClass) writeFeedback(all []*grade.Scorecard, filled *grade.Filled
 	}
 	fmt.Fprintf(c.out, "%s has a feedback page for each student. %s\n", name,
 		cmp.Or(c.disclose.Words(time.Now()), "The pages show everything; -disclose limits that."))
-	switch platforms := (&grade.Download{Submissions: c.submissions}).Platforms(); {
-	case slices.Contains(platforms, grade.Moodle):
-		fmt.Fprintln(c.out, `In Moodle, choose "Upload multiple feedback files in a zip".`)
-		if filled == nil || filled.Export != grade.MoodleWorksheet {
-			fmt.Fprintln(c.out, "If teams have submitted, first grade again with the worksheet as -table: "+
-				"without it, Moodle takes a team's number for a student's.")
-		}
-	case slices.Contains(platforms, grade.Canvas):
-		fmt.Fprintln(c.out, `In Canvas, choose "Re-Upload Submissions".`)
-	}
 	if c.disclose != nil {
 		fmt.Fprintf(c.out, "%s has the same pages.\n", filepath.Join(c.options.Folder, grade.StudentsFolder))
 	}

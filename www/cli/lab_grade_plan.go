@@ -197,10 +197,13 @@ func (c *gradedClass) planTable(planned []*grade.Scorecard) error {
 	fmt.Fprintf(c.out, "Table: %s (%s, %s) has %s.\n  Its copy %s gets, in the column %q, %s.\n", c.table,
 		cmp.Or(filled.Export, "your own list"), filled.Format, countWithNoun(filled.Rows, "row"),
 		c.tableCopy(filepath.Ext(c.table)), filled.Column, c.scale(filled))
+	if filled.Contradiction != "" {
+		fmt.Fprintf(c.out, "  %s\n", filled.Contradiction)
+	}
 	c.printExample(filled.Example)
 	if filled.IsGuess {
-		fmt.Fprintf(c.out, "  Omitting -max for your own list is deprecated. If this cell is right, pass -max %v.\n",
-			cmp.Or(filled.Max, c.options.Points.Total()))
+		fmt.Fprintf(c.out, "  Omitting -max for your own list or column is deprecated. "+
+			"If this cell is right, pass -max %v.\n", cmp.Or(filled.Max, c.options.Points.Total()))
 	}
 	c.listRows(filled)
 	return nil

@@ -65,14 +65,18 @@ func classFolder(t *testing.T, more map[string]string) string {
 	return dir
 }
 
-const worksheet = "Identifier,Full name,Grade,Maximum Grade\nParticipant 7,Jane Doe,3,50.00\n"
+// worksheet has the columns of Moodle 4.5.
+const worksheet = "\ufeff" + `Identifier,"Full name","Email address",Status,Grade,"Maximum grade",` +
+	`"Grade can be changed","Last modified (submission)","Last modified (grade)","Feedback comments"
+"Participant 7","Jane Doe",jd@example.org,"Submitted for grading -  - ",3.00,50.00,Yes,-,-,
+`
 
 func TestPlanListsSubmissionsAndWritesNothing(t *testing.T) {
 	dir := classFolder(t, map[string]string{"table.csv": worksheet, "stray.docx": ""})
 	status, out, errs := lab(t, "grade", "-plan", "-table", filepath.Join(dir, "table.csv"), dir)
 	for _, want := range []string{
 		"Found 1 submission", "Moodle", "Jane Doe (7): 0 points", "not used: notes.pdf", "nobody: stray.docx.",
-		`column "Grade", 50 for the full 100 points`, "-overwrite replaces them): Participant 7 Jane Doe (3)",
+		`column "Grade", 50 for the full 100 points`, "-overwrite replaces them): Participant 7 Jane Doe (3.00)",
 		`With 100 of 100 points, Participant 7 Jane Doe would get the cell "50", which means 50 points.`,
 	} {
 		if status != exitOK || !strings.Contains(out, want) {
@@ -112,7 +116,7 @@ func TestUploadIsNotAdvisedForAPlatformWithoutAnImport(t *testing.T) {
 	const classroom = "Last Name,First Name,Email Address,Grade\nPoints,,,40\nDoe,Jane,jd@example.org,\n"
 	dir := classFolder(t, map[string]string{"table.csv": classroom})
 	_, out, errs := lab(t, "grade", "-table", filepath.Join(dir, "table.csv"), dir)
-	if strings.Contains(out, "Upload it") || !strings.Contains(out, "Google Classroom does not import") {
+	if strings.Contains(out, "table.csv.") || !strings.Contains(out, "Google Classroom does not import") {
 		t.Errorf("%s%s", out, errs)
 	}
 }
@@ -130,12 +134,69 @@ func TestGradingChangesNoInput(t *testing.T) {
 }
 
 func TestUploadIsAdvisedOnlyWithNewGrades(t *testing.T) {
-	for flag, want := range map[string]string{"-overwrite": "Upload it.", "-overwrite=false": "nothing to upload."} {
+	for flag, want := range map[string]string{"-overwrite": "  2. ", "-overwrite=false": "nothing to upload."} {
 		dir := classFolder(t, map[string]string{"table.csv": worksheet})
 		_, out, errs := lab(t, "grade", flag, "-table", filepath.Join(dir, "table.csv"), dir)
-		if !strings.Contains(out, want) {
+		if !strings.Contains(out, want) || strings.Contains(out, "Upload grading worksheet") != (flag == "-overwrite") {
 			t.Errorf("%s: %s%s", flag, out, errs)
 		}
+	}
+}
+
+func TestClosingLinesSayHowToUploadInOrder(t *testing.T) {
+	const moodleZip = `"Upload feedback files in a zip", and upload marks/feedback.zip`
+	const moodle, canvas, own = "Jane Doe_7_assignsubmission_file/a.pdf", "doejane_55_9001_a.pdf", "Jane Doe/a.pdf"
+	for _, c := range []struct {
+		submission, table string
+		want              []string
+	}{
+		{moodle, strings.Replace(worksheet, `"Feedback comments"`, "Lab", 1), []string{"1. Moodle does not import", "2. "}},
+		{moodle, "", []string{"1. In Moodle", moodleZip, "upload it first"}},
+		{moodle, strings.Replace(worksheet, "3.00", "", 1), []string{
+			"1. In Moodle", `"Upload grading worksheet", and upload marks/table.csv`, `Tick "Allow updating records`,
+			"Without it, Moodle skips", "With it, Moodle replaces", "grades of 0", "2. In Moodle", moodleZip,
+		}},
+		{moodle, "First name,Last name,Email address,Assignment: Lab (Real)\nJane,Doe,jd@example.org,-\n", []string{
+			`"Import" and "CSV file", and upload marks/table.csv`, `"Map from"`, `"Grade item mappings"`, moodleZip,
+		}},
+		{canvas, "Student,ID,Section,Lab (7)\nPoints Possible,,,40\nJane Doe,55,A,\n", []string{
+			"1. In Canvas", `"Import", and upload marks/table.csv`, "replaces", "2. In Canvas", `"Re-Upload Submissions"`,
+		}},
+		{own, "Last Name,First Name,Username,Lab [Total Pts: 40 Score] |5\nDoe,Jane,jd,\n", []string{
+			"1. In Blackboard", `"Work Offline" and "Upload", and upload marks/table.csv`,
+		}},
+		{own, "Username,Last Name,First Name,Lab Points Grade <Numeric MaxPoints:40>,End-of-Line Indicator\n" +
+			"#jd,Doe,Jane,,#\n", []string{"1. In Brightspace", `"Import", and upload marks/table.csv`}},
+	} {
+		dir := t.TempDir()
+		must.Succeed(t, toolchain.WriteFiles(dir, map[string]string{c.submission: ""}))
+		args := []string{"grade", dir}
+		if c.table != "" {
+			must.Succeed(t, toolchain.WriteFiles(dir, map[string]string{"table.csv": c.table}))
+			args = append(args, "-table", filepath.Join(dir, "table.csv"), "-max", "40")
+		}
+		if strings.Contains(c.table, "Lab") {
+			args = append(args, "-column", "Lab")
+		}
+		_, out, errs := lab(t, args...)
+		_, rest, _ := strings.Cut(strings.ReplaceAll(filepath.ToSlash(out), filepath.ToSlash(dir)+"/", ""), "To upload:")
+		for _, want := range c.want {
+			var isThere bool
+			if _, rest, isThere = strings.Cut(rest, want); !isThere {
+				t.Fatalf("%s%s\nwant, in this order: %q", out, errs, c.want)
+			}
+		}
+	}
+}
+
+func TestPlanNamesBothMaximaAndRefusesOneThatMoodleWouldIgnore(t *testing.T) {
+	dir := classFolder(t, map[string]string{"table.csv": worksheet})
+	args := []string{"grade", "-plan", "-table", filepath.Join(dir, "table.csv"), dir, "-max"}
+	if status, out, errs := lab(t, append(args, "30")...); status != exitOK || !strings.Contains(out, "give 30 of 50.") {
+		t.Error(status, out, errs)
+	}
+	if status, out, errs := lab(t, append(args, "100")...); status == exitOK || !strings.Contains(errs, "above 50") {
+		t.Error(status, out, errs)
 	}
 }
 

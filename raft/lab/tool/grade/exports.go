@@ -3,7 +3,8 @@ package grade
 import "regexp"
 
 // exports.go: the tables that learning platforms export. Each is recognized by its fixed headers, and everything else
-// about it comes from its row below, never from the labels that a teacher chose. headers.go has the rows' functions.
+// about it comes from its row below, never from the labels that a teacher chose, unless the teacher has added the
+// column. headers.go has the rows' functions.
 
 // An export is the format of a table that a platform exports.
 type export struct {
@@ -23,10 +24,16 @@ type export struct {
 	// first is the complete name. If an assignment has several columns, preferred matches the one for grades.
 	assignment func(t *table, at int) []string
 	preferred  *regexp.Regexp
+	// owns, if not nil, reports whether the platform has written the target column. By default, it has written those
+	// that are about an assignment.
+	owns func(t *table) bool
 	// maximum returns the target column's grade for full points, and maxSource says where that stands. After an error,
-	// the teacher can pass -max.
+	// the teacher can pass -max; a number beside the error is a maximum in an unknown unit.
 	maximum   func(t *table) (float64, error)
 	maxSource string
+	// dropsExcess is set if the import ignores a grade above the maximum. excessNote says what else it does with one.
+	dropsExcess bool
+	excessNote  string
 	// unit says how the platform reads a number in the target column. An error means that the column takes no grades.
 	unit func(t *table) (Unit, error)
 
@@ -46,7 +53,8 @@ var exports = []*export{
 	// Student,ID,SIS Login ID,Section,Lab 3 (4711)
 	// Points Possible,,,,40.00
 	//
-	// instructure/canvas-lms: lib/gradebook_exporter.rb, lib/gradebook_importer.rb and lib/content_zipper.rb.
+	// instructure/canvas-lms: lib/gradebook_exporter.rb, lib/gradebook_importer.rb, lib/content_zipper.rb, and
+	// infer_comment_context_from_filename in app/models/abstract_assignment.rb.
 	{
 		platform: Canvas, name: "Canvas",
 		recognize:    isCanvas,
@@ -55,7 +63,7 @@ var exports = []*export{
 		assignment:   titled(canvasAssignment),
 		maximum:      canvasMaximum, maxSource: "the row Points Possible",
 		unit:        canvasUnit,
-		upload:      &upload{keeps: canvasKeeps, otherSeparator: ';', keepsHeadings: true},
+		upload:      &upload{instructions: canvasInstructions, keeps: canvasKeeps, otherSeparator: ';', keepsHeadings: true},
 		submissions: canvasSubmissions,
 	},
 
@@ -71,8 +79,9 @@ var exports = []*export{
 		unmatched:  "export the grades with Last Name and First Name and, for teams, with Group Membership",
 		assignment: titled(brightspaceAssignment), preferred: brightspacePoints,
 		maximum: brightspaceMaximum, maxSource: "the column's title",
+		excessNote:  `Brightspace caps grades at the maximum, unless the grade item has "Can Exceed".`,
 		unit:        brightspaceUnit,
-		upload:      &upload{keeps: brightspaceKeeps},
+		upload:      &upload{instructions: brightspaceInstructions, keeps: brightspaceKeeps},
 		submissions: brightspaceSubmissions,
 	},
 
@@ -86,8 +95,11 @@ var exports = []*export{
 		findStudents: findBlackboardStudents,
 		assignment:   titled(blackboardAssignment),
 		maximum:      blackboardMaximum, maxSource: "the column's title",
-		unit:        blackboardUnit,
-		upload:      &upload{keeps: blackboardKeeps, otherSeparator: '\t', quotesAll: true, takesUTF16: true},
+		unit: blackboardUnit,
+		upload: &upload{
+			instructions: blackboardInstructions, keeps: blackboardKeeps, otherSeparator: '\t', quotesAll: true,
+			takesUTF16: true,
+		},
 		submissions: blackboardSubmissions,
 	},
 
@@ -131,23 +143,25 @@ var exports = []*export{
 		recognize:  isMoodleGradebook,
 		unmatched:  "for teams and anonymous submissions, export the assignment's grading worksheet",
 		assignment: titled(moodleAssignment), preferred: moodleReal,
+		owns:        moodleGradebookOwns,
 		maximum:     moodleGradebookMaximum,
 		unit:        moodleGradebookUnit,
-		upload:      &upload{keeps: moodleGradebookKeeps},
+		upload:      &upload{instructions: moodleGradebookInstructions, keeps: moodleGradebookKeeps},
 		submissions: moodleSubmissions,
 	},
 
 	// Identifier,Full name,Grade,Maximum Grade,Last modified (grade),Feedback comments
 	// Participant 123,Jane Doe,,40.00,-,
 	//
-	// moodle/moodle: mod/assign/feedback/offline/importgradeslib.php.
+	// moodle/moodle: mod/assign/feedback/offline/importgradeslib.php and locallib.php.
 	{
 		platform: Moodle, name: MoodleWorksheet,
 		recognize:    isMoodleWorksheet,
 		findStudents: findMoodleStudents,
-		maximum:      moodleWorksheetMaximum, maxSource: "the column of maximum grades",
+		owns:         moodleWorksheetOwns,
+		maximum:      moodleWorksheetMaximum, maxSource: "the column of maximum grades", dropsExcess: true,
 		unit:        moodleWorksheetUnit,
-		upload:      &upload{keeps: moodleWorksheetKeeps},
+		upload:      &upload{instructions: moodleWorksheetInstructions, keeps: moodleWorksheetKeeps},
 		submissions: moodleSubmissions,
 	},
 }
@@ -180,4 +194,12 @@ func (t *table) assignmentNames(at int) []string {
 		return nil
 	}
 	return t.export.assignment(t, at)
+}
+
+// isPlatformsColumn reports whether the platform has written the target column of an export.
+func (t *table) isPlatformsColumn() bool {
+	if t.export.owns != nil {
+		return t.export.owns(t)
+	}
+	return t.assignmentNames(t.target) != nil
 }

@@ -48,14 +48,14 @@ Points Possible,,,,40
 		"Jane Doe_7_assignsubmission_file/raft.go": 50, "Jane Doe_8_assignsubmission_file/raft.go": 25,
 		"Team A_7_assignsubmission_file/raft.go": 12,
 	},
-	table: `Identifier,Full name,Status,Group,Grade,Maximum Grade,Last modified (grade),Feedback comments
+	table: `Identifier,Full name,Status,Group,Grade,Maximum grade,Last modified (grade),Feedback comments
 Participant 7,Jane Doe,Submitted,,,40.00,-,
 Participant 8,Jane Doe,Submitted - 2 hours late,,,40.00,-,Late again
 Participant 9,Jörg Müller,Submitted,Team A,,40.00,-,
 Participant 10,Rita Roe,Submitted,Team A,,40.00,-,
 Participant 11,Max,No submission,,10.00,40.00,-,
 `,
-	want: `Identifier,Full name,Status,Group,Grade,Maximum Grade,Last modified (grade)
+	want: `Identifier,Full name,Status,Group,Grade,Maximum grade,Last modified (grade)
 Participant 7,Jane Doe,Submitted,,40,40,-
 Participant 8,Jane Doe,Submitted - 2 hours late,,20,40,-
 Participant 9,Jörg Müller,Submitted,Team A,9.6,40,-
@@ -308,7 +308,7 @@ func TestMaximumAndUnitOfAnExport(t *testing.T) {
 		{"Identifier,Full name,Grade,Scale\nParticipant 1,Jane Doe,,Pass\n", "", "type to Point", "type to Point"},
 		{"ID,Name,Bewertung,Skala\nParticipant 1,Jane Doe,,\"gut\nschlecht\"\n", "", "type to Point", "type to Point"},
 		{"Identifier,Full name,Grade,Scale\nParticipant 1,Jane Doe,,\"0\n20\n40\"\n", "", "-max", "40 points"},
-		{canvas, "Lab 3", "-max", "40 points"},
+		{canvas, "Lab 3", "50 points", "40 points"},
 		{canvas, "Lab Score", "calculates", "calculates"},
 		{"Apellidos,Nombre,Dirección de correo electrónico,Lab\nFecha,,,1 mar\nPuntos,,,50\nDoe,Jane,j@example.org,\n",
 			"Lab", "50 points", "40 points"},

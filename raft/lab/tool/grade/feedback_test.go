@@ -18,7 +18,7 @@ import (
 
 // feedback returns the files of the feedback archive for a class in which every submission failed with seed 4711 and
 // the message "secret". It also returns the submissions whose feedback cannot be delivered.
-func feedback(t *testing.T, download files, worksheet, step string) (contents files, undelivered []string) {
+func feedback(t *testing.T, download files, step string) (contents files, undelivered []string) {
 	t.Helper()
 	dir := t.TempDir()
 	must.Succeed(t, toolchain.WriteFiles(dir, download))
@@ -33,12 +33,7 @@ func feedback(t *testing.T, download files, worksheet, step string) (contents fi
 	}
 	plan, err := disclosure.Parse(step, time.UTC)
 	must.Succeed(t, err)
-	var table *Filled
-	if worksheet != "" {
-		table, err = FillTable([]byte(worksheet), TableOptions{}, all)
-		must.Succeed(t, err)
-	}
-	archive, undelivered, err := Feedback(submissions, all, table, Options{Disclosure: plan}, json.Marshal)
+	archive, undelivered, err := Feedback(submissions, all, Options{Disclosure: plan}, json.Marshal)
 	must.Succeed(t, err)
 	return unzipped(t, string(archive)), undelivered
 }
@@ -56,26 +51,35 @@ func unzipped(t *testing.T, archive string) files {
 	return contents
 }
 
-func TestFeedbackGoesToEachMemberOfAMoodleTeam(t *testing.T) {
-	const worksheet = "Identifier,Full name,Group,Grade,Maximum Grade\n" +
-		"Participant 12,Mia,Team_B,,100.00\nParticipant 13,Tom,Team_B,,100.00\nParticipant 7,Sue,Team C,,100.00\n"
+func TestFeedbackForAMoodleTeamHasTheNumberOfItsFolder(t *testing.T) {
 	got, undelivered := feedback(t, files{
-		"Team_B_7_assignsubmission_file/raft.go": "", "Team D_13_assignsubmission_file/raft.go": "",
-	}, worksheet, "everything")
-	for _, name := range []string{"Team B_12_assignsubmission_file_", "Team B_13_assignsubmission_file_"} {
-		if page := got[name+"/feedback.html"]; !strings.Contains(page, "Team_B") || !strings.Contains(page, "4711") {
-			t.Errorf("%s: %q", name, page)
-		}
+		"Team_B_7_assignsubmission_file/raft.go": "", "Default group_assignsubmission_file/raft.go": "",
+	}, "everything")
+	page := got["Team B_7_assignsubmission_file_/feedback.html"]
+	if !strings.Contains(page, "Team_B") || !strings.Contains(page, "4711") {
+		t.Errorf("%q", got)
 	}
-	if len(got) != 2 || len(undelivered) != 1 || undelivered[0] != "Team D" {
+	if len(got) != 1 || len(undelivered) != 1 || undelivered[0] != "Default group" {
 		t.Errorf("%d files, and by hand %q", len(got), undelivered)
+	}
+}
+
+func TestFeedbackHasNamesThatCanvasAccepts(t *testing.T) {
+	for submitted, want := range map[string]string{
+		"LATE_anon_aB3dE_9001_raft.go": "anon_aB3dE_9001_raft.go",
+		"doe_55_9002_lab_linked.go":    "doe_55_9002_lab_Linked.go",
+		"doe_55_9003_linked.go":        "doe_55_9003_Linked.go",
+	} {
+		if got, _ := feedback(t, files{submitted: ""}, "result"); len(got) != 1 || got[want] == "" {
+			t.Errorf("%s: got %q, want %s", submitted, got, want)
+		}
 	}
 }
 
 func TestFeedbackForCanvasOmitsUndisclosedSteps(t *testing.T) {
 	got, undelivered := feedback(t, files{
 		"doe_LATE_55_9001_raft.zip": "", "group_2_1235_9003_raft.go": "", "roe_56_link.html": "",
-	}, "", "result")
+	}, "result")
 	for _, page := range []string{unzipped(t, got["doe_55_9001_raft.zip"])["feedback.html"],
 		got["group2_1235_9003_raft.go"]} {
 		if !strings.Contains(page, `"runs":2`) || strings.Contains(page, "secret") || strings.Contains(page, "4711") {

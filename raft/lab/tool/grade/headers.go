@@ -158,8 +158,8 @@ func blackboardMaximum(t *table) (float64, error) {
 	case t.unit == inPercent && parseDecimal(m[2]) > 0:
 		return 100, nil
 	case t.unit == "" && err == nil && points != 100: // out of 100, points and percent are the same
-		return 0, fmt.Errorf("the column %q is displayed as %q, which may not take points: set its primary display "+
-			"to Score and export it again, or give its grade for full points with -max", title, m[3])
+		return points, fmt.Errorf("the column %q is displayed as %q, which may not take points: set its primary "+
+			"display to Score and export it again, or give its grade for full points with -max", title, m[3])
 	}
 	return points, err
 }

@@ -18,7 +18,9 @@ var (
 	moodleReal       = regexp.MustCompile(` \(Real\)$`)
 	moodleFixed      = regexp.MustCompile(`^(Last downloaded from this course|` +
 		`Course total \((Real|Percentage|Letter)\)|.+: .+ \(Real\))$`)
-	unixTime = regexp.MustCompile(`^[12]\d{9}$`)
+	// moodleDisplayType matches (Real), (Percentage) and their translations.
+	moodleDisplayType = regexp.MustCompile(` \(\pL[\pL\pM ]*\)$`)
+	unixTime          = regexp.MustCompile(`^[12]\d{9}$`)
 )
 
 // isMoodleGradebook also recognizes translated headers, by the last two columns: a grade with its display type, and the
@@ -28,6 +30,8 @@ func isMoodleGradebook(t *table, _ []*Scorecard) bool {
 	endsWithTime := unixTime.MatchString(t.values(t.header + 1)[last]) && len(strings.Fields(t.head[last])) > 3
 	return t.has(moodleFixed) || endsWithTime && moodleAssignment.MatchString(t.head[last-1])
 }
+
+func moodleGradebookOwns(t *table) bool { return moodleDisplayType.MatchString(t.head[t.target]) }
 
 func moodleGradebookMaximum(t *table) (float64, error) {
 	return 0, fmt.Errorf("it is Moodle's gradebook, which lacks the maximum of %q: give the assignment's maximum "+
@@ -69,6 +73,7 @@ var (
 	moodleComments  = regexp.MustCompile(`(?i)feedback|[ck]omm?ent|opmerking|отзыв|комментар|反馈|フィードバック`)
 
 	moodleMaxInEnglish = regexp.MustCompile(`(?i)^maximum grade$`)
+	moodleMarker       = regexp.MustCompile(`^Marker \d+$`)
 	twoDecimals        = regexp.MustCompile(`^\d+[.,]\d\d$`)
 )
 
@@ -130,6 +135,12 @@ func (t *table) isMoodleMax(at int) bool {
 	return len(cells) == 1 && twoDecimals.MatchString(cells[0])
 }
 
+func moodleWorksheetOwns(t *table) bool {
+	title := t.head[t.target]
+	isGrade := isGradeName(title) || slices.Contains(t.moodleGradeColumns(), t.target)
+	return isGrade && !strings.ContainsAny(title, digits)
+}
+
 // moodleWorksheetMaximum reads Maximum Grade, which follows Grade unless the teacher has moved it.
 func moodleWorksheetMaximum(t *table) (float64, error) {
 	found, next := t.matching(moodleMax), t.target+1
@@ -162,5 +173,7 @@ func moodleWorksheetUnit(t *table) (Unit, error) {
 	return inPoints, nil
 }
 
-// moodleWorksheetKeeps omits the comments, which the import would set back to those of the export.
-func moodleWorksheetKeeps(t *table, at int) bool { return !moodleComments.MatchString(t.head[at]) }
+// moodleWorksheetKeeps omits the comments and the markers' marks, which the import would set back to the export's.
+func moodleWorksheetKeeps(t *table, at int) bool {
+	return !moodleComments.MatchString(t.head[at]) && !moodleMarker.MatchString(t.head[at])
+}

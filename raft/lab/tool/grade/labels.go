@@ -12,7 +12,8 @@ import (
 
 // labels.go: guesses the maximum grade of a teacher's own list from its labels. This is deprecated, because no rule can
 // tell "Lab 3 / 50" from "Lab 3 / 2026". It stays so that existing calls keep their results. Add no rule: a list that
-// is misread needs -max. Nothing here runs for a platform's export.
+// is misread needs -max. For a platform's export, only maxInTitle runs, and only on a column that the teacher
+// has added.
 
 var (
 	// maxRowLabel matches the label of the row with each column's maximum grade.

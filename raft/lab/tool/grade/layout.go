@@ -24,6 +24,10 @@ type table struct {
 	maxGrade  float64  // the maximum grade in the target column, or 0 if the table states none
 	maxSource string   // where maxGrade was read
 	unit      Unit
+	// contradiction says how the teacher's maximum differs from an export's, and isAddedColumn that the target column
+	// is the teacher's own.
+	contradiction string
+	isAddedColumn bool
 	// hasPercentCells is set if the grades in a teacher's own list have a percent sign or format.
 	hasPercentCells bool
 

@@ -23,17 +23,43 @@ func (t *table) scaleFromExport(given float64) (err error) {
 	if t.unit, err = t.export.unit(t); err != nil {
 		return err
 	}
+	stated, source, err := t.statedMaximum()
 	switch {
 	case given == 0:
-		t.maxSource = t.export.maxSource
-		t.maxGrade, err = t.export.maximum(t)
+		t.maxGrade, t.maxSource = stated, source
+		return err
 	case t.unit == inPercent && given < 100: // the teacher probably means points
-		err = fmt.Errorf("%s reads the column %q as percent, so -max %v would turn full points into %v%%: omit -max",
+		return fmt.Errorf("%s reads the column %q as percent, so -max %v would turn full points into %v%%: omit -max",
 			t.export.platform, t.head[t.target], given, given)
-	default:
-		t.maxGrade, t.maxSource = given, "-max"
 	}
-	return err
+	t.maxGrade, t.maxSource = given, "-max"
+	if stated <= 0 || stated == given {
+		return nil
+	}
+	t.contradiction = fmt.Sprintf("The maximum is %v, as %s says, so full points give %v of %v.",
+		stated, source, given, stated)
+	if given < stated || t.isAddedColumn {
+		return nil
+	}
+	if t.export.dropsExcess {
+		return fmt.Errorf("%s ignores grades above %v, the maximum in this table, so -max %v is too high: omit it, or "+
+			"raise the assignment's maximum and export again", t.export.platform, stated, given)
+	}
+	t.contradiction = strings.TrimSpace(t.contradiction + " " + t.export.excessNote)
+	return nil
+}
+
+// statedMaximum returns the maximum that an export states for the target column, and where. The platform knows none for
+// a column that the teacher has added, so that column's title counts, as in a teacher's own list.
+func (t *table) statedMaximum() (most float64, source string, err error) {
+	most, err = t.export.maximum(t)
+	t.isAddedColumn = err != nil && !t.isPlatformsColumn()
+	if t.isAddedColumn {
+		if inTitle, _ := t.maxInTitle(); inTitle > 0 {
+			return inTitle, "the column's title", nil
+		}
+	}
+	return most, t.export.maxSource, err
 }
 
 // maximumIn returns the maximum grade in a cell that should have one.

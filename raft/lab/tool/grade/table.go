@@ -35,9 +35,11 @@ type Filled struct {
 	// Column is the name of the filled column, and Max its grade for full points, or 0 if points are not scaled.
 	Column string
 	Max    float64
-	// MaxSource says where Max was read. IsGuess is set if Max, or its absence, is a guess from a list's labels.
+	// MaxSource says where Max was read. IsGuess is set if Max, or its absence, is a guess from a teacher's labels.
 	MaxSource string
 	IsGuess   bool
+	// Contradiction is a sentence that names the export's own maximum, if TableOptions.Max differs from it.
+	Contradiction string
 	// Example shows what a student would get for full points.
 	Example ExampleCell
 	// Rows is the number of students in the table, and Written the number of cells that were changed.
@@ -50,7 +52,9 @@ type Filled struct {
 	// and replaced with TableOptions.Overwrite.
 	Kept, Replaced []string
 
-	participants map[*Scorecard][]string // the numbers of Moodle's rows that belong to a submission
+	instructions  string // see upload
+	isAddedColumn bool   // the teacher has added the column to an export
+	hasZeros      bool   // some new grade is 0
 }
 
 // An ExampleCell is the cell of one student with full points. It is empty if no row matches a submission.
@@ -69,10 +73,14 @@ func FillTable(file []byte, o TableOptions, all []*Scorecard) (*Filled, error) {
 	}
 	f := &Filled{
 		Format: t.format, Column: t.head[t.target], Max: t.maxGrade, Rows: len(t.people), MaxSource: t.maxSource,
-		IsGuess: t.export == nil && o.Max == 0, participants: map[*Scorecard][]string{},
+		IsGuess: (t.export == nil || t.isAddedColumn) && o.Max == 0, Contradiction: t.contradiction,
+		isAddedColumn: t.isAddedColumn,
 	}
 	if t.export != nil {
 		f.Platform, f.Export, f.IsUpload = t.export.platform, t.export.name, t.export.upload != nil
+	}
+	if f.IsUpload {
+		f.instructions = t.export.upload.instructions
 	}
 	var edits []edit
 	used := map[*Scorecard]bool{}
@@ -97,10 +105,6 @@ func FillTable(file []byte, o TableOptions, all []*Scorecard) (*Filled, error) {
 			used[m], f.Doubts = true, append(f.Doubts, who+" (the row has more cells than the header)")
 		default:
 			used[m] = true
-			if f.Export == MoodleWorksheet {
-				id := t.values(row)[t.id]
-				f.participants[m] = append(f.participants[m], id[len(strings.TrimRight(id, digits)):])
-			}
 			changed := f.fill(t, row, m, o.Overwrite)
 			if len(edits) == 0 && (len(changed) > 0 || f.Example.Cell == "") { // prefer a cell that gets a grade
 				f.Example = t.example(row, m)
@@ -122,6 +126,7 @@ func FillTable(file []byte, o TableOptions, all []*Scorecard) (*Filled, error) {
 			ErrTable, len(t.people), all[0].Name, advice)
 	}
 	f.Written = len(edits)
+	f.hasZeros = slices.ContainsFunc(edits, func(e edit) bool { return e.points == 0 })
 	return f, f.write(t, edits)
 }
 

@@ -10,6 +10,8 @@ import (
 
 // An upload describes the file that a platform's import accepts: CSV in UTF-8, without title rows.
 type upload struct {
+	// instructions say how to upload the file, whose name replaces their %s.
+	instructions string
 	// keeps reports whether the import needs a column, apart from the one with the grades.
 	keeps func(t *table, at int) bool
 	// keepsHeadings is set if it needs the rows between the header and the first student.
