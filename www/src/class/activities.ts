@@ -19,7 +19,7 @@ import {
 } from "./board";
 import type { Classroom } from "./classroom";
 import { findActivity, headingOf, type Activity, type Course } from "./course";
-import { commandLifetime, inClassCluster } from "./member";
+import { destinationOf, inClassCluster } from "./member";
 import { readQuestion, unknownGuess, unknownText, type Question } from "./question";
 import { quizzesOf } from "./results";
 import { formatCode } from "./crypto";
@@ -59,10 +59,8 @@ export class Activities {
     this.movedOn.emit();
   }
 
-  /** Where the teacher last sent the class, or "" if that was in an earlier session. */
   get #destination(): string {
-    const [at, where] = this.room.stored.said["go"] ?? [0, ""];
-    return Date.now() - at > commandLifetime ? "" : where;
+    return destinationOf(this.room.stored.said, Date.now());
   }
 
   get #isCluster(): boolean {

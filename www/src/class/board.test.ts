@@ -137,6 +137,39 @@ test("neither a pause nor the week between two classes counts as being stuck", (
   assert.equal(reconnectAfter(7 * 24 * 60), "Gap 1");
 });
 
+test("a student without a laptop needs no help while the class is in the lab, even if nobody sent it there", (t) => {
+  const inLab = { laptop: "yes", place: "gap 1", "gap 1": "done" };
+  const { activities, clock, lines, wait, report } = classOf({ Ann: inLab, Pia: { place: "lesson 2" } });
+  t.mock.method(Date, "now", () => clock.now);
+  const excused = ["2 students here. Nobody needs help.", "Gap 1 · finished", "No laptop"];
+  wait(10);
+  assert.deepEqual(lines(), excused);
+  activities.sendTo("gap 1");
+  wait(80);
+  assert.deepEqual([...lines(), activities.current?.id], [...excused, "gap 1"]);
+  activities.sendTo("lesson 2");
+  assert.equal(lines()[2], "Lesson 2");
+  wait(5.5);
+  assert.equal(lines()[2], "Lesson 2 · stuck for 5 min");
+  report("Pia", { place: "gap 1" }); // a tablet can open the lab anyway
+  wait(5);
+  assert.equal(lines()[2], "Gap 1 · stuck for 5 min");
+});
+
+test("a student with a laptop and a phone has a laptop only while it is connected", () => {
+  for (const phoneId of [idOf("Ann"), idOf("Ann2")]) {
+    const working = { laptop: "yes", place: "gap 1", failure: failure("A1 fails", "") };
+    const { roster, clock, lines, leave, report } = classOf({ Ann: working });
+    roster.receive({ id: phoneId, incarnation: "2" }, { told: {}, phone: true }, clock.now);
+    roster.mergeRows(phoneId, idOf("Ann"), clock.now);
+    assert.deepEqual(lines(), ["1 student here. 1 needs help.", "Gap 1 · A1 fails"]);
+    leave("Ann");
+    assert.deepEqual(lines(), ["1 student here. Nobody needs help.", "No laptop"]);
+    report("Ann", {});
+    assert.equal(lines()[1], "Gap 1 · A1 fails");
+  }
+});
+
 test("students with the same failure share a problem, and the oldest problem comes first", () => {
   const { room, clock, wait, report, lines } = classOf({ Zoe: { place: "lesson 2" } });
   const problems = () =>

@@ -3,7 +3,9 @@
 import type { Result } from "../lab/exam/paper";
 import { count, formatList } from "../ui/labels";
 import type { Failure } from "../ui/progress";
+import { isInLab } from "./course";
 import { merge, getValue, type Facts } from "./facts";
+import { destinationOf } from "./member";
 import { isRude, generatedName, normalizeName } from "./names";
 import { rowOf, sessionGap, type StoredClass } from "./roster";
 import { resultsOf, quizTime } from "./results";
@@ -34,6 +36,8 @@ export interface Student {
   /** The student's answer to each lesson's question, by lesson number. */
   guesses: Record<string, number>;
   laptop: boolean;
+  /** True while the class or the student is in the lab, and the student has no device on which to write code. */
+  lacksLaptop: boolean;
   /** Whether the browser has preloaded the lab. */
   lab: boolean;
   /** The student's results, by quiz. */
@@ -51,7 +55,7 @@ const maxListedNames = 8;
 
 /**
  * Returns the board's rows, sorted by name. `present` holds the ids of the students who have a page open. `opened` is
- * when the teacher's page connected. Students of the present session get reloadGrace from then on to reconnect.
+ * when the teacher's page connected. Students whom it had lost get reloadGrace from then on to reconnect.
  */
 export function studentsOf(
   { people, said }: Pick<StoredClass, "people" | "said">,
@@ -59,23 +63,55 @@ export function studentsOf(
   now: number,
   opened = 0,
 ): Student[] {
-  const rows = new Map<string, Facts>(),
-    here = new Set<string>();
-  for (const [id, facts] of Object.entries(people)) {
+  const rows = new Map<string, string[]>();
+  for (const id of Object.keys(people)) {
     const row = rowOf(people, id);
-    rows.set(row, merge(rows.get(row) ?? {}, facts));
-    if (present.has(id)) here.add(row);
+    rows.set(row, [...(rows.get(row) ?? []), id]);
   }
-  // Nobody can make progress during a pause.
+  const all = [...rows].flatMap(([row, ids]) => {
+    const facts = ids.map((id) => people[id]!).reduce(merge);
+    if (getValue(facts, ".out") === "yes") return [];
+    const connected = ids.filter((id) => present.has(id));
+    const canCode = (connected.length > 0 ? connected : ids).some((id) => canWriteCode(people[id]!));
+    return [{ student: studentRow(row, facts, connected.length > 0, now, opened), canCode }];
+  });
+  const destination = destinationOf(said, now);
+  const isClassInLab = destination ? isInLab(destination) : isMostlyInLab(all.map(({ student }) => student));
+  // Nobody can make progress during a pause, and a phone may have waited for the latest command.
   const resumed = getValue(said, "pause") === "on" ? now : (said["pause"]?.[0] ?? 0);
-  const all = [...rows]
-    .filter(([, facts]) => getValue(facts, ".out") !== "yes")
-    .map(([id, facts]) => studentRow(id, facts, here.has(id), now, opened))
-    .map((student) => ({ ...student, lastProgress: Math.max(student.lastProgress, resumed) }));
-  return numberDuplicates(all.sort((a, b) => a.name.localeCompare(b.name) || (a.id < b.id ? -1 : 1)));
+  const sent = said["go"]?.[0] ?? 0;
+  const students = all.map(({ student, canCode }) => ({
+    ...student,
+    laptop: student.laptop && canCode,
+    lacksLaptop: !canCode && (isClassInLab || isInLab(student.activity)),
+    lastProgress: Math.max(student.lastProgress, resumed, canCode ? 0 : sent),
+  }));
+  return numberDuplicates(students.sort((a, b) => a.name.localeCompare(b.name) || (a.id < b.id ? -1 : 1)));
 }
 
-function studentRow(id: string, facts: Facts, present: boolean, now: number, opened: number): Student {
+/** A tablet is no laptop, but its owner can choose to open the lab. Pages of earlier versions never say "phone". */
+function canWriteCode(facts: Facts): boolean {
+  if (getValue(facts, ".phone") === "yes") return false;
+  return getValue(facts, "laptop") === "yes" || isInLab(getValue(facts, "place"));
+}
+
+/** Reports whether the lab has at least as many of the connected laptops as any other place. */
+function isMostlyInLab(people: readonly Pick<Student, "here" | "laptop" | "activity">[]): boolean {
+  const counts = new Map<string, number>();
+  for (const { here, laptop, activity } of people) {
+    const place = isInLab(activity) ? "lab" : activity;
+    if (here && laptop) counts.set(place, (counts.get(place) ?? 0) + 1);
+  }
+  return counts.get("lab") === Math.max(...counts.values());
+}
+
+function studentRow(
+  id: string,
+  facts: Facts,
+  present: boolean,
+  now: number,
+  opened: number,
+): Omit<Student, "lacksLaptop"> {
   const of = (kind: string) =>
     Object.keys(facts)
       .filter((key) => key.startsWith(`${kind} `) && getValue(facts, key) === "done")
@@ -89,7 +125,8 @@ function studentRow(id: string, facts: Facts, present: boolean, now: number, ope
     .map(([, [at]]) => at);
   const newest = Math.max(...Object.values(facts).map(([at]) => at));
   const seen = present ? now : (facts[".seen"]?.[0] ?? newest);
-  const mayReconnect = now - newest <= sessionGap && now - Math.max(seen, opened) < reloadGrace;
+  const graceBegan = getValue(facts, ".seen") === "gone" ? seen : Math.max(seen, opened);
+  const mayReconnect = now - newest <= sessionGap && now - graceBegan < reloadGrace;
   const name = normalizeName(getValue(facts, "name"));
   const broken = of("broken").sort();
   return {
@@ -124,12 +161,13 @@ function numbersOf(facts: Facts, prefix: string): Record<string, number> {
 /** Returns the Failure that a student's page has reported. Pages of earlier versions report only `broken` rules. */
 function readFailure(facts: Facts, broken: readonly string[]): Failure | undefined {
   if (!facts["failure"]) return broken[0] ? { title: "A test fails", why: "", rule: broken[0] } : undefined;
+  if (getValue(facts, "failure") === "") return undefined;
   try {
     const { title, why, rule } = JSON.parse(getValue(facts, "failure")) as Record<string, unknown>;
     if (typeof title !== "string" || typeof why !== "string" || typeof rule !== "string") return undefined;
     return { title: title.slice(0, maxTitleLength), why, rule };
   } catch {
-    return undefined; // the value is empty while nothing fails
+    return undefined;
   }
 }
 

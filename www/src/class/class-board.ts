@@ -10,9 +10,9 @@ import { headline, isStuck, needsHelp, problemsOf, statusText, type Problem } fr
 import { countsNote, courseInUse, isWaiting, scoresOf, type Score } from "./standing";
 import { StudentDialog } from "./student-dialog";
 
-/** The board shows this many problems, and this many names for each. The students' rows have the rest. */
+/** The cards show this many problems, and share this many names. The students' rows have the rest. */
 const maxProblems = 4;
-const maxNames = 8;
+const maxNames = 12;
 
 export class ClassBoard extends HTMLElement {
   #activities!: Activities;
@@ -45,9 +45,7 @@ export class ClassBoard extends HTMLElement {
       h("div", { role: "status" }, this.#headline),
       this.#problems,
       this.#moreProblems,
-      this.#table,
-      this.#countsNote,
-      this.#removed,
+      h("div", { class: "rows" }, this.#table, this.#countsNote, this.#removed),
       this.#dialog.element,
     );
   }
@@ -69,20 +67,22 @@ export class ClassBoard extends HTMLElement {
     const shown = problems.slice(0, maxProblems);
     const others = problems.slice(maxProblems).flatMap(({ students }) => students).length;
     this.#problems.hidden = shown.length === 0;
-    drawOnce(this.#problems, shown, () => shown.map((problem) => this.#card(problem)));
+    drawOnce(this.#problems, shown, () =>
+      shown.map((problem) => this.#card(problem, Math.floor(maxNames / shown.length))),
+    );
     say(
       this.#moreProblems,
       others > 0 ? `The list below marks ${count(others, "more student")} with other problems.` : "",
     );
   }
 
-  #card({ title, why, rule, students }: Problem): HTMLElement {
-    const names = students.slice(0, maxNames).map(({ id, name, waited }) => {
+  #card({ title, why, rule, students }: Problem, most: number): HTMLElement {
+    const names = students.slice(0, most).map(({ id, name, waited }) => {
       const element = button("", () => this.#dialog.open(id));
       element.append(h("span", { translate: "no" }, name), waited && ` · ${waited}`);
       return element;
     });
-    const more = students.length > maxNames ? [h("span", {}, `and ${students.length - maxNames} more`)] : [];
+    const more = students.length > most ? [h("span", {}, `and ${students.length - most} more`)] : [];
     const project = button("Show on the projector", () => this.#showRun(rule), {
       class: "quiet project",
       title: "Shows a run with this mistake, without a name",
@@ -92,7 +92,7 @@ export class ClassBoard extends HTMLElement {
       "li",
       { "data-stuck": students.some(({ waited }) => waited !== "") },
       h("h3", {}, title),
-      h("p", {}, why),
+      h("p", { title: why }, why),
       h("div", { class: "actions" }, ...names, ...more, project),
     );
   }
@@ -141,6 +141,7 @@ export class ClassBoard extends HTMLElement {
 
 function stateOf(person: Student, course: Course, now: number): string {
   if (!person.here) return "away";
+  if (person.lacksLaptop) return "excused";
   if (isStuck(person, course, now)) return "stuck";
   if (needsHelp(person, course, now)) return "failing";
   return isWaiting(person, course) ? "finished" : "working";

@@ -1,30 +1,82 @@
 // How a browser joins a class and leaves it. It does not use the DOM, so it is tested without a browser.
+//
+// Students share computers. So after somebody has left, the browser joins a class only once the next person has said
+// whether they are the same student.
 
-import { remember, remembered } from "../client/web-storage";
+import { remember, remembered, rememberedAs } from "../client/web-storage";
+import { forgetExam } from "../lab/exam/paper";
 import { toLink } from "../ui/bytes";
+import { forgetAnswers, startAfresh } from "../ui/progress";
 import { codeOf, idOf, keysOf } from "./crypto";
 import { classKey } from "./entry";
-import { Member, newMembership } from "./member";
+import { getValue } from "./facts";
+import { Member, newMembership, type Membership } from "./member";
+
+/** The localStorage key of the name of the student who left last, for when the next one joins another class. */
+const leaverKey = `${classKey}.left`;
+
+const keyOf = (code: string): string => `${classKey}.${code}`;
+const read = (code: string): Partial<Membership> => rememberedAs(keyOf(code), {});
+const write = (code: string, membership: Partial<Membership>): void =>
+  remember(keyOf(code), JSON.stringify(membership));
+const nameOf = ({ facts = {} }: Partial<Membership>): string => getValue(facts, "name");
 
 /** Returns this browser's member of the class with a code. */
 export function memberOf(code: string): Member {
-  const key = `${classKey}.${code}`;
+  const key = keyOf(code);
   return new Member({ read: () => remembered(key), write: (text) => remember(key, text) }, () => Date.now());
 }
 
 /** Joins the class of the teacher with a public key. `secret` is the student's key, from another of their devices. */
 export function joinClass(teacher: Uint8Array, secret?: Uint8Array): void {
   const code = codeOf(teacher);
-  const key = `${classKey}.${code}`;
-  if (secret || !remembered(key)) {
-    const { publicKey, secretKey } = keysOf(secret);
-    const membership = newMembership(toLink(teacher), toLink(secretKey), idOf(publicKey));
-    // A student's second device gets the name from the teacher.
-    remember(key, JSON.stringify({ ...membership, unnamed: !secret }));
+  const stored = read(code);
+  const hasSomebodyLeft = remembered(classKey) === "";
+  if (secret || !stored.secret) {
+    const membership = membershipFor(toLink(teacher), secret);
+    const leaver = stored.previous || (hasSomebodyLeft ? (remembered(leaverKey) ?? nameOf(stored)) : "");
+    write(code, { ...membership, previous: membership.secret === stored.secret ? "" : leaver });
+  } else if (hasSomebodyLeft && !stored.previous) {
+    // That was in another class, or on the page of an earlier version.
+    write(code, withdrawn(stored));
   }
   remember(classKey, code);
 }
 
-export function leaveClass(): void {
+function membershipFor(teacher: string, secret?: Uint8Array): Membership {
+  const { publicKey, secretKey } = keysOf(secret);
+  // A student's second device gets the name from the teacher.
+  return { ...newMembership(teacher, toLink(secretKey), idOf(publicKey)), unnamed: !secret };
+}
+
+/** Returns the membership of a student who has left. If they return, they go to the class's activity again. */
+function withdrawn(membership: Partial<Membership>): Partial<Membership> {
+  return { ...membership, previous: nameOf(membership), followed: 0 };
+}
+
+export function leaveClass(code: string): void {
+  const stored = read(code);
+  if (!stored.previous) write(code, withdrawn(stored));
+  remember(leaverKey, previousStudent(code));
   remember(classKey, "");
+}
+
+/** Returns the name of the student who has left, while it is unknown who is at the computer now. Otherwise "". */
+export function previousStudent(code: string): string {
+  return read(code).previous ?? "";
+}
+
+/** Who is at the computer: the previous student, or a new one who starts afresh or takes over the browser's work. */
+export type Identity = "same" | "new" | "afresh";
+
+/** Completes joining a class that has a previousStudent. */
+export function identify(code: string, who: Identity): void {
+  const { previous, ...stored } = read(code);
+  if (!previous) return; // another tab has answered
+  if (who === "same") return write(code, stored);
+  forgetAnswers();
+  forgetExam();
+  if (who === "afresh") startAfresh(previous);
+  // If the previous student was in another class, or the link named a student, the membership is not theirs anyway.
+  write(code, nameOf(stored) === previous ? membershipFor(stored.key!) : stored);
 }

@@ -1,5 +1,5 @@
 // Decides who needs help, and with what. A student needs help while something fails in their lab, or after some minutes
-// without progress.
+// without progress. Whoever cannot do the activity on their device has been told to work with a neighbor instead.
 
 import { count } from "../ui/labels";
 import { ownValue } from "../ui/own";
@@ -27,13 +27,13 @@ function formatDuration(ms: number): string {
 }
 
 /** Returns what fails on the student's screen. A failure does not count once the student has left the lab. */
-export function failureOf({ activity, failure }: Student): Failure | undefined {
-  return isInLab(activity) ? failure : undefined;
+export function failureOf({ activity, failure, lacksLaptop }: Student): Failure | undefined {
+  return isInLab(activity) && !lacksLaptop ? failure : undefined;
 }
 
 /** Reports whether a connected student has unfinished work, and has made no progress for too long. */
 export function isStuck(student: Student, course: Course, now: number): boolean {
-  const hasTask = student.activity !== "" && student.activity !== inClassCluster;
+  const hasTask = student.activity !== "" && student.activity !== inClassCluster && !student.lacksLaptop;
   const isUnfinished = failureOf(student) !== undefined || !isWaiting(student, course);
   const limit = student.activity.startsWith("part ") ? stuckInPartAfter : stuckAfter;
   return student.here && hasTask && isUnfinished && now - student.lastProgress >= limit;
@@ -81,6 +81,7 @@ function noProgress(student: Student, course: Course): Failure {
 export function statusText(student: Student, course: Course, now: number): string {
   const absence = now - student.lastSeen;
   if (!student.here) return absence < 60_000 ? "Away" : `Away for ${formatDuration(absence)}`;
+  if (student.lacksLaptop) return "No laptop";
   if (student.activity === inClassCluster) return "Class cluster";
   const label = capitalize(findActivity(course, student.activity)?.label ?? student.activity);
   const failure = failureOf(student);

@@ -3,6 +3,7 @@
 
 import { linkFields } from "../ui/link";
 import type { Progress } from "../ui/progress";
+import { isInLab } from "./course";
 import { merge, put, readFacts, getValue, type Facts } from "./facts";
 import { isRude, generatedName, normalizeName } from "./names";
 
@@ -35,11 +36,15 @@ export interface Membership {
   room?: string;
   /** True from joining until the student has entered a name, or has chosen to keep the generated one. */
   unnamed?: boolean;
+  /** The name of a student who has left, until the next person says who they are: see enrollment.ts. */
+  previous?: string;
 }
 
 /** A message from a student to the teacher. It always contains the student's whole state. */
 export interface StudentMessage {
   told: Facts;
+  /** Code cannot be written on the sending page. This is no fact, because it differs between a student's devices. */
+  phone?: boolean;
 }
 
 /** A message from the teacher to a student: either a reply or a broadcast. */
@@ -84,8 +89,9 @@ export const teacherKeys = /^(?:go|pause|tells|exams?|ask|answer)$/;
  * change. */
 export const inClassCluster = "one Raft";
 
-/** Students who connect up to this many milliseconds after a navigation command still follow the command. */
-export const commandLifetime = 60 * 60_000;
+/** A navigation command holds for this many milliseconds. An activity of the lab can fill a double period. */
+const commandLifetime = 60 * 60_000;
+const labCommandLifetime = 3 * commandLifetime;
 /** The largest tolerated clock skew between pages. */
 const maxClockSkew = 24 * 60 * 60_000;
 
@@ -93,6 +99,12 @@ const maxClockSkew = 24 * 60 * 60_000;
 export interface MembershipStorage {
   read(): string | null;
   write(text: string): void;
+}
+
+/** Returns where the teacher last sent the class, or "" if that was in an earlier session. */
+export function destinationOf(said: Facts, now: number): string {
+  const [at, where] = said["go"] ?? [0, ""];
+  return now - at > (isInLab(where) ? labCommandLifetime : commandLifetime) ? "" : where;
 }
 
 export function newMembership(key: string, secret: string, id: string): Membership {
@@ -133,18 +145,25 @@ export class Member {
   said: Facts = {};
   removed = false;
   #boardName = "";
+  /** The key of the student for whom this page was loaded. */
+  readonly #secret: string | undefined;
 
   /** clock returns the time of this computer. */
   constructor(
     private readonly storage: MembershipStorage,
     private readonly clock: () => number,
-  ) {}
+  ) {
+    this.#secret = this.#stored?.secret;
+  }
 
-  /**
-   * The stored Membership, or undefined after leaving the class. It is read from storage on each access, because other
-   * tabs also change it.
-   */
+  /** The stored Membership, or undefined once the student has left the class, in this tab or in another. */
   get membership(): Membership | undefined {
+    const kept = this.#stored;
+    return kept?.secret === this.#secret && !kept?.previous ? kept : undefined;
+  }
+
+  /** It is read from storage on each access, because other tabs also change it. */
+  get #stored(): Membership | undefined {
     try {
       const kept = JSON.parse(this.storage.read() ?? "null") as Membership | null;
       return kept?.key && kept.secret ? kept : undefined;
@@ -168,8 +187,8 @@ export class Member {
   }
 
   /** Returns a message with the student's whole state. */
-  message(): StudentMessage {
-    return { told: this.membership?.facts ?? {} };
+  message(phone = false): StudentMessage {
+    return { told: this.membership?.facts ?? {}, ...(phone && { phone }) };
   }
 
   /** Records this browser's progress. Returns whether there is anything new to send. */
@@ -235,7 +254,7 @@ export class Member {
   takeCommand(): string | undefined {
     const [at, where] = this.said["go"] ?? [0, ""],
       { membership: kept } = this;
-    if (!kept || where === "" || at <= kept.followed || this.#now(kept) - at > commandLifetime) return undefined;
+    if (!kept || at <= kept.followed || destinationOf(this.said, this.#now(kept)) === "") return undefined;
     const room = where.startsWith("room ") ? (linkFields(where.slice(5)).get("room") ?? "") : "";
     this.#change((now) => ({ ...now, followed: at, room }));
     return where;

@@ -3,7 +3,7 @@
 
 import { ownValue } from "../ui/own";
 import { maxFacts, merge, put, readFacts, getValue, type Facts } from "./facts";
-import { studentKeys, type TeacherMessage } from "./member";
+import { studentKeys, type StudentMessage, type TeacherMessage } from "./member";
 import { normalizeName } from "./names";
 import type { Peer } from "./peer";
 import { isResult, maxQuizzes, quizzesOf, withResultArchived } from "./results";
@@ -19,9 +19,10 @@ export interface StoredClass {
 // The teacher's facts about a student have these keys in addition to studentKeys:
 //
 //   .came   when the first message arrived, or the first one after a long absence
-//   .seen   when the student's last page disconnected
+//   .seen   when the student's last page disconnected; "gone" unless that was due to the teacher's connection
 //   .same   the id of the row into which this one was merged
 //   .exam N the result of the quiz that started at N: see results.ts
+//   .phone  "yes" if all of the student's open pages, or the last one, are on phones
 //   .out    "yes" if the teacher has removed the student
 
 /** The maximum number of students. */
@@ -43,8 +44,8 @@ export class Roster {
   said: Facts;
   people: Readonly<Record<string, Facts>>;
   readonly secret: string;
-  /** The incarnations of each student's open pages. */
-  #pages = new Map<string, Set<string>>();
+  /** Each student's open pages: for each incarnation, whether it is on a phone. */
+  #pages = new Map<string, Map<string, boolean>>();
   /** The students who were invited to the current cluster. */
   #invited = new Set<string>();
   /** The students who are preloading the lab, with their start times. */
@@ -67,7 +68,7 @@ export class Roster {
     message: unknown,
     now: number,
   ): TeacherMessage | undefined {
-    const given = (message as { told?: unknown } | undefined)?.told;
+    const { told: given, phone } = (message ?? {}) as Partial<Record<keyof StudentMessage, unknown>>;
     if (!given) return undefined;
     const told = readFacts(given, studentKeys, now + maxClockSkew),
       before = this.people[id];
@@ -78,22 +79,25 @@ export class Roster {
     const known: Facts = arrives ? { ...before, ".came": [now, ""] } : (before ?? {});
     const facts = merge(withResultArchived(known, tests), withResultArchived(told, tests));
     if (Object.keys(facts).filter((key) => !isResult(key)).length <= maxFacts) this.#setFacts(id, facts);
-    this.#pages.set(id, (this.#pages.get(id) ?? new Set()).add(incarnation));
+    this.#pages.set(id, (this.#pages.get(id) ?? new Map<string, boolean>()).set(incarnation, phone === true));
+    this.#noteDevices(id, now);
+    if (getValue(known, ".seen") !== "") this.#setFact(id, ".seen", "", now);
     return this.messageFor(id, now, told);
   }
 
   /** Records that a page has disconnected. */
   left({ id, incarnation }: Pick<Peer, "id" | "incarnation">, now: number): void {
     const pages = this.#pages.get(id);
-    if (!pages?.delete(incarnation) || pages.size > 0) return;
+    if (!pages?.delete(incarnation)) return;
+    if (pages.size > 0) return this.#noteDevices(id, now);
     this.#pages.delete(id);
-    this.#setFacts(id, { ...this.people[id], ".seen": [now, ""] });
+    this.#setFacts(id, { ...this.people[id], ".seen": [now, "gone"] });
   }
 
   /** Marks all students as disconnected, because the teacher's own connection was lost. */
   lost(now: number): void {
-    for (const [id, pages] of [...this.#pages])
-      for (const incarnation of [...pages]) this.left({ id, incarnation }, now);
+    for (const id of this.#pages.keys()) this.#setFacts(id, { ...this.people[id], ".seen": [now, ""] });
+    this.#pages.clear();
   }
 
   /**
@@ -171,6 +175,11 @@ export class Roster {
       .slice(0, Math.max(0, maxPreloaders - this.#loading.size));
     for (const id of next) this.#loading.set(id, now);
     return next;
+  }
+
+  #noteDevices(id: string, now: number): void {
+    const value = [...this.#pages.get(id)!.values()].every((isPhone) => isPhone) ? "yes" : "";
+    if (getValue(this.people[id] ?? {}, ".phone") !== value) this.#setFact(id, ".phone", value, now);
   }
 
   /** Returns all ids that are merged into the same row as id. */

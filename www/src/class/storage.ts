@@ -13,7 +13,7 @@ const key = "tabraft.teacher";
 /** The maximum size of a class file, in bytes. */
 export const maxFileSize = 8 << 20;
 
-const rosterKeys = new RegExp(`${studentKeys.source}|^\\.(?:came|seen|same|out|exam \\d{1,16})$`);
+const rosterKeys = new RegExp(`${studentKeys.source}|^\\.(?:came|seen|same|phone|out|exam \\d{1,16})$`);
 
 /** Serializes a class, including its private key. */
 export function writeClass({ secret, said, people }: StoredClass): string {

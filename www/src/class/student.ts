@@ -2,8 +2,9 @@
 // follows the teacher's commands.
 
 import { toLink } from "../ui/bytes";
-import { classKey } from "./entry";
+import { classKey, inClass } from "./entry";
 import type { Client } from "../client/client";
+import type { CodeEditor } from "../lab/editor/code-editor";
 import { pack } from "../learn/link";
 import { linkFields } from "../ui/link";
 import { remembered } from "../client/web-storage";
@@ -11,8 +12,9 @@ import { noted, noteLesson, noteWork, progress } from "../ui/progress";
 import { at, signalAddress } from "../ui/site";
 import { ClassStatus, type Connection } from "./class-status";
 import { isInLab, pathOf } from "./course";
-import { joinClass, leaveClass, memberOf } from "./enrollment";
+import { identify, joinClass, leaveClass, memberOf, previousStudent } from "./enrollment";
 import { getValue } from "./facts";
+import { askForIdentity } from "./identity-dialog";
 import { loadLab } from "./load-lab";
 import { inClassCluster, progressValues } from "./member";
 import { unknownGuess } from "./question";
@@ -45,9 +47,26 @@ declare global {
 
 /** Reports whether the device can run the lab's compiler, which phones cannot. */
 const isLaptop = () => !matchMedia("(pointer: coarse)").matches;
+/** Reports whether code cannot be written on this page. A tablet that has opened the lab anyway has an editor. */
+const isPhone = () => !isLaptop() && document.querySelector<CodeEditor>("code-editor")?.readOnly !== false;
 
 customElements.define("class-status", ClassStatus);
-start();
+enter(joinFromLink() ?? "");
+
+/** Connects to the class with a code, unless it is unknown who is at the computer. */
+function enter(code: string): void {
+  const previous = previousStudent(code);
+  if (!previous) return start(code);
+  askForIdentity(previous, (who) => {
+    if (who) identify(code, who);
+    else if (previousStudent(code)) leaveClass(code);
+    // The page and the fragment of its address may have the previous student's work.
+    location.replace(location.pathname + location.search);
+  });
+  addEventListener("storage", () => {
+    if (!previousStudent(code) || !inClass()) location.reload(); // another tab has answered
+  });
+}
 
 /** Joins the class named in the URL, if any. Returns the code of this browser's class. */
 function joinFromLink(): string | undefined {
@@ -67,15 +86,14 @@ function joinFromLink(): string | undefined {
   return remembered(classKey) ?? undefined;
 }
 
-function start(): void {
-  const status = document.createElement("class-status") as ClassStatus,
-    code = joinFromLink();
+function start(code: string): void {
+  const status = document.createElement("class-status") as ClassStatus;
   document.querySelector("tabraft-header > .theme")!.before(status);
-  const member = memberOf(code ?? "");
+  const member = memberOf(code);
   const { membership: kept } = member,
     key = readKey(kept?.key),
     secret = readKey(kept?.secret);
-  if (!code || !key || !secret) {
+  if (!key || !secret) {
     status.showDamagedLink();
     return;
   }
@@ -93,7 +111,7 @@ function start(): void {
     member.removed ? "out" : !connected ? "offline" : teachers.size > 0 ? "here" : "away";
   const send = (message: object, about = "") =>
     signaling.send(teacher, () => withSender(publicKey, cipher.encrypt(message)), about);
-  const sendState = () => send(member.message());
+  const sendState = () => send(member.message(isPhone()));
   const draw = () => {
     status.draw(member, contact());
     nameDialog.draw(member.name, member.membership?.unnamed === true);
@@ -109,6 +127,7 @@ function start(): void {
   const nameDialog = new NameDialog(rename);
   const isTeacher = (peer: Peer) => peer.kind === "teacher" && peer.id === teacher;
   const reportProgress = () => {
+    if (!member.membership || !inClass()) return location.reload(); // the student has left in another tab
     const told = {
       ...progressValues(progress()),
       ...(isLaptop() && { laptop: "yes" }),
@@ -215,11 +234,11 @@ function start(): void {
     id,
     link: at(`learn/#class=${toLink(key)}&me=${toLink(secret)}`),
     leave: () => {
-      leaveClass();
+      leaveClass(code);
       location.reload();
     },
   });
-  for (const event of [noted, "storage"]) addEventListener(event, reportProgress);
+  for (const event of [noted, "storage", "pageshow"]) addEventListener(event, reportProgress);
   document.addEventListener("visibilitychange", applyCommands);
   const noteTyping = () => {
     if (!("lab" in window)) return;

@@ -4,12 +4,14 @@
 //
 //   facts.ts        the replicated data: a last-writer-wins map
 //   member.ts       a student's state, and the messages; student.ts and class-status.ts connect it to a page
+//   enrollment.ts   joining and leaving, also on a shared computer
 //   roster.ts       the teacher's state; storage.ts saves it, and results.ts keeps quiz results
 //   classroom.ts    the teacher's connection; signaling.ts and broker.ts are transports, and crypto.ts encrypts
 //   course.ts       the lessons, gaps and parts to which a class can be sent
 //   board.ts        derives the students' rows; standing.ts how far they have come, and help.ts who needs help
 //   activities.ts   what the whole class does, including polls and quizzes; cluster.ts forms a cluster of all phones
 //   teacher.ts, projector.ts, join.ts   the pages
+//   simulation/     tests the board with simulated classes
 
 import { button, h, say, set } from "../ui/dom";
 import { PageHeader } from "../room/elements/page-header";

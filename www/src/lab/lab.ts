@@ -21,6 +21,7 @@ import { type Workspace, showsFolder } from "./workspace/workspace";
 import { storeExam, newExam, readQuestions } from "./exam/paper";
 import type { Figure2Checklist } from "./results/figure";
 import { openRoom, sendProgram } from "./room/handover";
+import { recordProgress } from "./gaps/progress";
 import { sharded } from "./gaps/services";
 import type { LabApi } from "./lab-api";
 import { Model } from "./model";
@@ -76,6 +77,7 @@ async function main(): Promise<void> {
   const first = await workspace.open(() => void model.builds.build());
   if (first && !editor.readOnly) model.gaps.go(1);
   window.lab = labApi(model, figure);
+  recordProgress(model);
   model.debug.changed.on(() => model.debug.active || dropFromLink("test", "seed", "what"));
   window.addEventListener("hashchange", () => void followLink(model, workspace));
   await followLink(model, workspace);

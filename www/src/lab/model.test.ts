@@ -306,6 +306,16 @@ test("a class learns of a failed test, a wrong case and a compile error, until t
   assert.equal(await failureWith("yes"), undefined);
 });
 
+test("a class does not learn of a failed test of a gap that the student has not reached", async () => {
+  const { model } = setUp(({ test }) => (test === "Third2B" ? failed("not-committed") : { verdict: "passed" }));
+  model.gaps.go(2);
+  await model.runs.runAll(1);
+  assert.equal(failureOf(model)?.title, "Third fails");
+  model.gaps.go(1);
+  model.runs.choose("");
+  assert.equal(failureOf(model), undefined);
+});
+
 test("a wrong case is reported to the class until a later run no longer has it", async () => {
   const { model } = setUp(
     ({ rows }, program) => (rows ? caseAnswers(program) : failed("vote-refused")),

@@ -1,7 +1,9 @@
 // The state of the lab page: the student's files, their builds, the test runs, and the gaps. Elements render it and
 // call its methods. It never touches the DOM, so it is tested in Node.
 
+import { Emitter } from "../ui/emitter";
 import { Builds, type CompilerApi, type Precompiled } from "./compile/builds";
+import { LastingErrors } from "./compile/lasting-errors";
 import { Files } from "./editor/files";
 import { Gaps } from "./gaps/gaps";
 import { DebugMode } from "./results/debug-mode";
@@ -31,6 +33,9 @@ export class Model {
   readonly runs: Runs;
   readonly gaps: Gaps;
   readonly debug: DebugMode;
+  readonly lastingErrors: LastingErrors;
+  /** Emitted when the gaps' cases have run on a new program. */
+  readonly checked = new Emitter();
 
   constructor(
     lab: Pick<Lab, "tests" | "services" | "starts" | "gaps" | "help">,
@@ -41,7 +46,10 @@ export class Model {
     this.runs = new Runs(lab, this.files, this.builds, workers);
     this.gaps = new Gaps(this.files, this.runs, lab);
     this.debug = new DebugMode(this.runs, this.gaps, this.files);
-    this.builds.built.on((program) => void this.gaps.check(program));
+    this.builds.built.on((program) => void this.gaps.check(program).then(() => this.checked.emit()));
+    this.lastingErrors = new LastingErrors(this.files, this.builds);
+    for (const emitter of [this.runs.changed, this.builds.changed])
+      emitter.on(() => this.runs.compiling && this.lastingErrors.confirm());
   }
 
   /**

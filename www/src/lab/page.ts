@@ -19,7 +19,6 @@ import { Figure2Checklist } from "./results/figure";
 import { gapPath } from "./gaps/gap-path";
 import type { Model } from "./model";
 import { guidedServices, nextService } from "./gaps/services";
-import { recordProgress } from "./gaps/progress";
 import type { Reader } from "./workspace/reader";
 import { editorMarks } from "./results/editor-marks";
 import { chainPane, linePane } from "./results/line-panes";
@@ -99,7 +98,6 @@ export function drawPage(
   );
   main.prepend(h("h1", { class: "offscreen" }, "Write your Raft")); // not in the header, which is hidden in debug mode
   followDebugMode(main, editor, model);
-  recordProgress(model);
   bench.addEventListener("copylink", (event) => void workspace.copyLink((event as CustomEvent<string>).detail));
   bench.addEventListener("runintabs", runInTabs);
   bench.addEventListener("addservice", () => {

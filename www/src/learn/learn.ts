@@ -135,6 +135,8 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
   show(opened);
   void storeForOffline().then(ahead);
   addEventListener(noted, () => panel.guessed(lessonProgress()[number]?.guess));
+  // The student may return from the lab in another tab.
+  document.addEventListener("visibilitychange", () => document.hidden || number === 0 || noteWork(`lesson ${number}`));
   const follow = (url: string) => void player.open(new URL(url).hash, savedSessionLink);
   addEventListener("hashchange", ({ newURL }) => follow(newURL));
   if (sent) follow(location.href);

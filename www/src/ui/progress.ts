@@ -1,7 +1,7 @@
 // The user's progress: lessons, gaps, tests, bugs found, and whether their own Raft has run in tabs. It is kept in
 // localStorage, shown in "My progress", and reported to the teacher in a class.
 
-import { remember, remembered, rememberedAs } from "../client/web-storage";
+import { forget, remember, remembered, rememberedAs } from "../client/web-storage";
 
 /** The lessons' ids, in lesson order (raft/stage/lessons). */
 export const lessons: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 105, 107, 11, 12, 130];
@@ -23,6 +23,8 @@ const keys = {
   exam: "tabraft.exam.result",
   failure: "tabraft.failure",
 };
+/** The localStorage key of the latest FreshStart. */
+const freshStartKey = "tabraft.afresh";
 
 /** The window event that this page dispatches when it records progress. Other tabs get a "storage" event instead. */
 export const noted = "tabraft-noted";
@@ -114,6 +116,35 @@ export function noteFailure(failure: Failure | undefined): void {
 /** Records the current result of the class's exam. */
 export function noteExam(result: string): void {
   note(keys.exam, result);
+}
+
+/** Forgets the guesses and the exam's result. Unlike progress, they never pass to the next student at a computer. */
+export function forgetAnswers(): void {
+  const lessons = Object.entries(lessonProgress()).map(([number, its]) => [number, { ...its, guess: undefined }]);
+  remember(keys.lessons, JSON.stringify(Object.fromEntries(lessons)));
+  forget(keys.exam);
+}
+
+/** A new student's start at a computer that somebody else has used. */
+export interface FreshStart {
+  /** In milliseconds since 1970, or 0 if there was none. */
+  at: number;
+  /** The student whose code the lab has yet to set aside, or "". */
+  codeOf: string;
+}
+
+export function freshStart(): FreshStart {
+  return { at: 0, codeOf: "", ...rememberedAs(freshStartKey, {}) };
+}
+
+/** Forgets the progress of a previous student. Only the lab can replace the code, which it does when it next runs. */
+export function startAfresh(previous: string): void {
+  remember(freshStartKey, JSON.stringify({ at: Date.now(), codeOf: freshStart().codeOf || previous }));
+  for (const key of Object.values(keys)) forget(key);
+}
+
+export function noteCodeSetAside(): void {
+  remember(freshStartKey, JSON.stringify({ ...freshStart(), codeOf: "" }));
 }
 
 function note(key: string, value: object | string): void {

@@ -1,7 +1,7 @@
 // One student's exam: the questions, the answers given, and their storage. It does not touch the DOM.
 
 import { membership } from "../../class/entry";
-import { remember, remembered } from "../../client/web-storage";
+import { forget, remember, remembered } from "../../client/web-storage";
 import { noteExam } from "../../ui/progress";
 import type { Timeline } from "../../pictures/timeline";
 
@@ -158,6 +158,10 @@ export function storeExam(paper: ExamState): void {
   if (paper.test) noteExam(JSON.stringify(resultOf(paper)));
 }
 
+export function forgetExam(): void {
+  forget(key);
+}
+
 export function resultOf({ test, done, questions, given }: ExamState): Result {
   // When time runs out, every exam is marked done, but an exam without any answer does not count as submitted.
   const isHandedIn = done && given.some((choice) => choice !== null);
@@ -167,6 +171,7 @@ export function resultOf({ test, done, questions, given }: ExamState): Result {
 }
 
 export function readResult(text: string): Result | undefined {
+  if (text === "") return undefined; // the board asks for each row, and an exception is slow
   try {
     const { test, done, right, open } = JSON.parse(text) as Result;
     return {

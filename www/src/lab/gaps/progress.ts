@@ -1,18 +1,31 @@
 // Records the student's progress in the lab for the "My progress" dialog and for a class.
 
-import { type Failure, noteFailure, noteLab, noteWork } from "../../ui/progress";
+import { type Failure, freshStart, noteFailure, noteLab, noteWork, progress } from "../../ui/progress";
 import type { Model } from "../model";
 import { sentences } from "../results/verdict";
+import type { Runs } from "../run/runs";
+import type { TestRuns } from "../run/test-runs";
+import type { Gaps } from "./gaps";
 import { sharded } from "./services";
 
+const doesNotCompile = "The code does not compile";
+
+/** Call it once the stored work has been loaded, because loading passes through gaps where the student is not. */
 export function recordProgress(model: Model): void {
+  recordCounts(model);
+  recordPlace(model);
+  recordFailures(model);
+}
+
+/** Reports whether the page still has the code of a student who has left the computer. */
+function isPreviousStudents({ files }: Model): boolean {
+  return !files.readOnly && freshStart().codeOf !== "";
+}
+
+function recordCounts(model: Model): void {
   const { runs, gaps, files } = model;
-  const recordActivity = () => {
-    if (files.empty) return; // the stored work is still loading
-    noteWork(activityOf(model));
-    if (runs.idle && !runs.compiling) noteFailure(failureOf(model));
-  };
   const record = () => {
+    if (isPreviousStudents(model)) return;
     const passed = runs.raft.filter((test) => test.passedEveryTime).map(({ test }) => test.id);
     const broken = new Set(
       runs.raft.flatMap(({ failed, shown }) => (failed && shown?.finding?.certain ? [shown.finding.rule] : [])),
@@ -37,9 +50,45 @@ export function recordProgress(model: Model): void {
   };
   runs.ended.on(record);
   gaps.changed.on(record);
-  for (const emitter of [runs.changed, gaps.changed]) emitter.on(recordActivity);
-  // The student may return from a lesson in another tab.
-  document.addEventListener("visibilitychange", () => document.hidden || recordActivity());
+  if (!files.readOnly) record();
+}
+
+/** The student may also have a lesson open, so the lab speaks only when its place changes, or it comes to the front. */
+function recordPlace(model: Model): void {
+  let recorded = "";
+  const record = () => {
+    const place = document.hidden ? "" : activityOf(model);
+    if (place !== "" && place !== recorded) noteWork(place);
+    recorded = place;
+  };
+  for (const emitter of [model.runs.changed, model.gaps.changed]) emitter.on(record);
+  document.addEventListener("visibilitychange", record);
+  record();
+}
+
+function recordFailures(model: Model): void {
+  const { runs, gaps, builds, lastingErrors } = model;
+  // Until this page has compiled the code, the failure that the previous page recorded stands.
+  let isJudged = false;
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const record = () => {
+    const isSettled = isJudged && runs.idle && !runs.compiling;
+    if (isSettled && !isPreviousStudents(model)) noteFailure(failureOf(model));
+  };
+  // Between compiling and running, the page is idle for an instant.
+  const recordSoon = () => {
+    clearTimeout(timer);
+    timer = setTimeout(record);
+  };
+  const judge = () => {
+    if (!isJudged && progress().failure.includes(`"${doesNotCompile}"`)) lastingErrors.confirm();
+    isJudged = true;
+    recordSoon();
+  };
+  for (const emitter of [runs.changed, gaps.changed, builds.changed, lastingErrors.changed]) emitter.on(recordSoon);
+  document.addEventListener("visibilitychange", recordSoon);
+  model.checked.on(judge);
+  builds.changed.on(() => builds.failed && judge());
 }
 
 /** Returns the gap or the part on which the student works. A solved gap counts until another part is chosen. */
@@ -49,18 +98,13 @@ export function activityOf({ runs, gaps }: Model): string {
   return runs.part ? `part ${runs.part}` : "lab";
 }
 
-/**
- * Returns the first thing that the student has to fix: a compile error, a gap's case, or a test of the chosen part or
- * an earlier one.
- */
-export function failureOf({ runs, gaps, builds }: Model): Failure | undefined {
-  if (builds.lastNotRunReason) {
-    const [problem] = builds.problems;
-    const why = problem ? `${problem.file}:${problem.line}: ${problem.message}` : sentences(builds.lastNotRunReason);
-    return { title: "The code does not compile", why, rule: "" };
-  }
-  const earlier = runs.all.filter(({ test }) => test.part < runs.part);
-  const failed = [...runs.chosen, ...earlier].filter((test) => test.failed);
+/** Returns the first thing that the student has to fix: a compile error that lasts, a gap's case, or a test. */
+export function failureOf({ runs, gaps, builds, lastingErrors }: Model): Failure | undefined {
+  const error = lastingErrors.first;
+  if (error) return { title: doesNotCompile, why: `${error.file}:${error.line}: ${error.message}`, rule: "" };
+  const hasCompilerFailed = builds.lastNotRunReason !== "" && builds.failed && builds.problems.length === 0;
+  if (hasCompilerFailed) return { title: doesNotCompile, why: sentences(builds.lastNotRunReason), rule: "" };
+  const failed = presentFailures(runs, gaps);
   const { lastFailedCase } = gaps;
   if (lastFailedCase) {
     const { gap, row } = lastFailedCase;
@@ -78,4 +122,18 @@ export function failureOf({ runs, gaps, builds }: Model): Failure | undefined {
     why: untouched + sentences(diagnosis?.text ?? line),
     rule: finding?.certain ? finding.rule : "",
   };
+}
+
+/** Returns the failed tests of the chosen part and of earlier ones that concern the student's present work. */
+function presentFailures(runs: Runs, gaps: Gaps): TestRuns[] {
+  const steps = gaps.steps();
+  const reached = gaps.current(steps)?.number ?? Infinity;
+  const isOfLaterGap = ({ test }: TestRuns) => {
+    const gap = steps.find((step) => step.test === test.name);
+    return gap !== undefined && gap.number > reached && !gap.changed;
+  };
+  // A failure of older code counts only while the page shows it, which ends when other tests have run.
+  const isSuperseded = (test: TestRuns) => test.filesChanged && test !== runs.selected;
+  const earlier = runs.all.filter(({ test }) => test.part < runs.part);
+  return [...runs.chosen, ...earlier].filter((test) => test.failed && !isSuperseded(test) && !isOfLaterGap(test));
 }

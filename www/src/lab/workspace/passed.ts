@@ -1,12 +1,13 @@
 // Keeps a version whenever a part passes, and offers the changes since then when that part fails.
 
 import { button, h, say } from "../../ui/dom";
-import type { Version } from "./work-store";
+import { freshStart } from "../../ui/progress";
+import { latestPass, type Version } from "./work-store";
 import { showsFolder, type Workspace } from "./workspace";
 
 export function sincePassed(workspace: Workspace): HTMLElement {
   const { runs, files, builds } = workspace.model;
-  const lastPass = (part: string) => workspace.versions.find((version) => version.part === part);
+  const lastPass = (part: string) => latestPass(workspace.versions, part, freshStart().at);
   // The student may go on editing while the tests run, so remember the files as they were built.
   let built: { archive: string; tested: string[] } | undefined;
   const noteBuild = () => (built = { archive: files.text, tested: [files.raft, files.active.text] });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { displacedService, surplus } from "./work-store";
+import { displacedService, latestPass, surplus } from "./work-store";
 
 const archive = (text: string) => `-- raft.go --\n${text}\n`;
 
@@ -29,4 +29,9 @@ test("a service that an older page set aside is recovered, unless the student ch
   assert.equal(displacedService(versions, "kvraft"), versions[2]);
   assert.equal(displacedService(versions, "shardkv1"), versions[1]);
   assert.equal(displacedService(versions.slice(0, 2), "kvraft"), undefined);
+});
+
+test("a pass from before a fresh start is not the present student's", () => {
+  const versions = [{ at: 5, why: "", archive: "", part: "A" }];
+  assert.deepEqual([latestPass(versions, "A", 0), latestPass(versions, "A", 6)], [versions[0], undefined]);
 });

@@ -48,6 +48,11 @@ export function displacedService(versions: readonly Version[], folder: string): 
   );
 }
 
+/** Returns the newest version that has passed a part. Those from before the time `since` are another student's. */
+export function latestPass(versions: readonly Version[], part: string, since: number): Version | undefined {
+  return versions.find((version) => version.part === part && version.at >= since);
+}
+
 /** The stored work, and the id of the page that stored it. */
 export interface Stored extends Work {
   page: number;

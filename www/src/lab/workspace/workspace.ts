@@ -6,6 +6,7 @@ import { copy } from "../../ui/clipboard";
 import { at } from "../../ui/site";
 import { servePlan, type Plan } from "../../ui/disclosure";
 import { Emitter } from "../../ui/emitter";
+import { freshStart, noteCodeSetAside } from "../../ui/progress";
 import { serviceIn } from "../compile/packages";
 import { showChanges } from "../editor/changes";
 import type { CodeEditor } from "../editor/code-editor";
@@ -66,6 +67,7 @@ export class Workspace {
   /** When all files were last replaced, and the notice that was shown then. */
   #replaced: Work["replaced"];
   #storageFailed = false;
+  #isStartingAfresh = false;
   #explainedSaving = false;
   #introduced = new Set<string>();
   #noticeText = h("span");
@@ -146,7 +148,27 @@ export class Workspace {
     }
     this.#uneditedText = files.text;
     this.#listen();
-    return first;
+    const isFresh = await this.#startAfresh();
+    window.addEventListener("storage", () => void this.#startAfresh());
+    return first || isFresh;
+  }
+
+  /** Sets the code aside if a new student has chosen to start afresh. Resolves to true if so. */
+  async #startAfresh(): Promise<boolean> {
+    const { codeOf } = freshStart();
+    if (codeOf === "" || this.#isStartingAfresh) return false;
+    this.#isStartingAfresh = true;
+    const written = await this.#replace(
+      () => this.lab.starts[0]!.files,
+      `by ${codeOf}, before a new student began`,
+      "You have started afresh.",
+    );
+    this.say(written ? `You have started afresh. The code of ${codeOf} is under File, Earlier versions.` : "", true);
+    this.model.gaps.restore({ right: {}, chosen: 0 });
+    await this.#persist(true);
+    noteCodeSetAside();
+    this.#isStartingAfresh = false;
+    return true;
   }
 
   #show(work: Work): void {
