@@ -1,0 +1,134 @@
+package e2e
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp/kb"
+
+	"tabraft/raft/testkit/tier"
+)
+
+// waitRows waits until the board's rows begin with these texts, in which a space separates the cells.
+func waitRows(t *testing.T, teacher *tab, rows ...string) {
+	t.Helper()
+	waitTrue(t, teacher, fmt.Sprintf("the rows %q", rows), loadTimeout, fmt.Sprintf(`((rows, want) =>
+		rows.length === want.length && rows.every((row, i) => row.startsWith(want[i])) || rows.join("\n")
+	)([...document.querySelectorAll("class-board tbody tr")].map((row) =>
+		[...row.children].map((cell) => cell.textContent).join(" ")), %q.split("\n"))`, strings.Join(rows, "\n")))
+}
+
+// Ana works in the lab, and leaves the class with the lab still open. She returns once, and then Zed takes her place.
+func TestStudentsShareAComputer(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	s := startServer(t)
+	teacher, link := startBrowser(t, browserOptions{}).openClass(s.url)
+	computer := startBrowser(t, browserOptions{})
+	enterName := func(page *tab, name string) {
+		page.clickText(".class-name input", "")
+		page.press(name + kb.Enter)
+	}
+	leave := func(page *tab, name string) {
+		page.clickText("class-status > button", name)
+		page.clickText("class-status button", "Leave the class")
+		waitTrue(t, page, "the page without the class", loadTimeout, `!window.classroom`)
+	}
+	const idea = "// Ana's idea"
+	hasIdea := fmt.Sprintf(`lab.files().some(({ text }) => text.includes(%q))`, idea)
+
+	first := computer.open(link)
+	enterName(first, "Ana")
+	stageHas(t, first, "a first leader", stageLeads)
+	first.eval(firstLesson, nil)
+	waitRows(t, teacher, "Ana Lesson 1 · finished 1 of")
+	teacher.chooseActivity("Gap 2:")
+	teacher.clickText(".primary", "Send everyone to gap 2")
+	waitRows(t, teacher, "Ana Gap 2 1 of")
+	first.clickText("code-editor .code", "")
+	first.press(kb.End + idea)
+	waitTrue(t, first, "the comment", spreadTimeout, hasIdea)
+
+	// The row follows the tab that Ana looks at, and leaving in one tab ends the sending in all.
+	second := computer.open(s.url + "learn/#3")
+	waitRows(t, teacher, "Ana Lesson 3")
+	for _, step := range []struct {
+		page        *tab
+		from, shows string
+	}{{first, "lesson 3", "Ana Gap 2"}, {second, "gap 2", "Ana Lesson 3"}} {
+		// A hidden tab on a busy machine learns late of what another one has stored.
+		waitTrue(t, step.page, "the other tab's place", spreadTimeout,
+			fmt.Sprintf(`localStorage.getItem("tabraft.place") === %q`, step.from))
+		step.page.front()
+		waitRows(t, teacher, step.shows)
+	}
+	leave(second, "Ana")
+	waitTrue(t, first, "the lab without the class", loadTimeout, `!window.classroom && !!window.lab`)
+
+	second = computer.open(link)
+	waitText(t, second, ".class-identity", "Are you Ana?", loadTimeout)
+	wantReadable(t, second, "class, identity")
+	second.clickText(".class-identity button", "Continue as Ana")
+	waitText(t, second, ".path", "Gap 2", loadTimeout)
+	waitRows(t, teacher, "Ana Gap 2 1 of")
+	leave(second, "Ana")
+	second.close()
+
+	third := computer.open(link)
+	third.clickText(".class-identity button", "I am someone else")
+	wantReadable(t, third, "class, afresh")
+	third.clickText(".class-identity button", "Start afresh")
+	waitText(t, third, ".path", "Gap 2", loadTimeout)
+	enterName(third, "Zed")
+	waitRows(t, teacher, "Ana Away", "Zed Gap 2 0 of")
+	waitText(t, teacher, "class-board tbody tr", "1 of", spreadTimeout)
+	for _, page := range []*tab{first, third} {
+		waitTrue(t, page, "the starter code", loadTimeout, "!"+hasIdea)
+	}
+	third.reload()
+	waitText(t, third, "class-status", "Zed", loadTimeout)
+	third.waitLab()
+	third.fileMenu("Earlier versions")
+	waitText(t, third, "dialog.versions li", "by Ana", spreadTimeout)
+	third.clickText("dialog.versions button", "Restore")
+	waitTrue(t, third, "Ana's code", loadTimeout, hasIdea)
+}
+
+// failingClass is JavaScript that stores a class of 30 students, 20 of whom have a failure. Its argument is the number
+// of different failures.
+const failingClass = `((kinds) => {
+	const at = Date.now(), stored = JSON.parse(classroom.save());
+	const names = "Alexandria Montgomery-Smythe,Ben,Chiara Rossi,Dmitri,Eun-ji Park,Farouk Al-Rashid".split(",");
+	const why = "S1 became leader of term 3 with the votes of S1 and S2, but S2 had voted for S0 in that term. ".repeat(3);
+	for (let i = 0; i < 30; i++) {
+		const failure = i < 20 ? JSON.stringify({ title: "UnreliableAgree" + i % kinds + " fails", why, rule: "" }) : "";
+		const facts = { name: names[i % names.length], place: "gap 3", laptop: "yes", failure };
+		stored.people[(i + 1).toString(16).padStart(16, "0")] =
+			Object.fromEntries(Object.entries(facts).map(([key, value]) => [key, [at + kinds, value]]));
+	}
+	localStorage.setItem("tabraft.teacher." + localStorage.getItem("tabraft.teacher"), JSON.stringify(stored));
+	return at;
+})`
+
+// When 20 of 30 students fail at once, the board ends on a laptop's first screen, with rows below the cards.
+func TestBoardFitsALaptopWhenManyFail(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	teacher, _ := startBrowser(t, browserOptions{}).openClass(startServer(t).url)
+	for _, kinds := range []int{1, 4, 20} {
+		var at int64
+		teacher.eval(fmt.Sprintf("%s(%d)", failingClass, kinds), &at)
+		teacher.reload()
+		waitText(t, teacher, ".send", "Send everyone", loadTimeout)
+		// The students count as here while they may still reconnect, so the clock stops.
+		teacher.eval(fmt.Sprintf("Date.now = () => %d, 0", at), nil)
+		waitText(t, teacher, "class-board h2", "20 need help", spreadTimeout)
+		teacher.view(1366, 650, "light") // a laptop, without the browser's own bars
+		waitTrue(t, teacher, "the board to fit", spreadTimeout, `(() => {
+			const box = (selector) => document.querySelector(selector).getBoundingClientRect();
+			const parts = [".problems", "class-board .rows", "class-board"].map((part) => box(part).bottom + scrollY);
+			return Math.max(...parts) <= innerHeight && box("class-board tbody tr").bottom <= box(".rows").bottom || parts;
+		})()`)
+	}
+}
