@@ -32,7 +32,7 @@ var groups = []group{
 	{"mutants", func(t test) bool { return t.tier == "nightly" && isOfMutants(t) }, runUncached},
 	{"lab", func(t test) bool {
 		return t.tier == "nightly" && isOfLab(t) && !isOfMutants(t) || slices.Contains(longLabTests, t.name)
-	}, runUncached},
+	}, thenMake("test-pages", "RUN=class/simulation", "ROUNDS=30")},
 	{"browsers", func(t test) bool {
 		return inBrowser("nightly")(t) && !isBenchmark(t) && !isOfRelease(t) || slices.Contains(browserSearches, t.name)
 	}, searchBrowsers},

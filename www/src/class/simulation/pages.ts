@@ -1,0 +1,198 @@
+// The pages of the teacher and of the students. They connect the product's models as teacher.ts, student.ts and lab.ts
+// do, but draw nothing, and send their messages without encryption.
+
+import { remembered } from "../../client/web-storage";
+import type { CodeEditor } from "../../lab/editor/code-editor";
+import { recordProgress } from "../../lab/gaps/progress";
+import { Model } from "../../lab/model";
+import type { Reader } from "../../lab/workspace/reader";
+import { Workspace } from "../../lab/workspace/workspace";
+import { Emitter } from "../../ui/emitter";
+import { noted, noteWork, progress } from "../../ui/progress";
+import { Activities } from "../activities";
+import { studentsOf, type Student } from "../board";
+import type { Classroom } from "../classroom";
+import { courseOf, isInLab } from "../course";
+import { idOf, keysOf, readKey } from "../crypto";
+import { identify, joinClass, leaveClass, memberOf, previousStudent } from "../enrollment";
+import { classKey } from "../entry";
+import { getValue } from "../facts";
+import { progressValues, type Member, type TeacherMessage } from "../member";
+import { Roster } from "../roster";
+import { newClass, readClass, writeClass } from "../storage";
+import { Browser, later, Page } from "./browsers";
+import { lab, newTools } from "./small-lab";
+
+export const lessonNumbers = [1, 2, 3];
+export const course = courseOf(
+  lessonNumbers.map((number) => ({ number, title: "A topic" })),
+  lab,
+);
+/** The delay of a message, and the time in which a page loads, in milliseconds. */
+const latency = 100;
+const loadTime = 1000;
+
+export class TeacherPage {
+  readonly page = new Page(new Browser());
+  readonly activities = new Activities(this as unknown as Classroom, new Promise(() => {}));
+  readonly received = new Emitter();
+  readonly connections = new Set<Connection>();
+  #roster = new Roster(newClass());
+  #openedAt = 0;
+  readonly publicKey = keysOf(readKey(this.#roster.secret)).publicKey;
+
+  get stored() {
+    return this.#roster.stored;
+  }
+  get people(): Student[] {
+    return studentsOf(this.#roster, this.#roster.present, Date.now(), this.#openedAt);
+  }
+
+  broadcastValue(key: string): string {
+    return getValue(this.#roster.said, key);
+  }
+
+  broadcast(key: string, value: string): void {
+    this.#roster.broadcast(key, value, Date.now());
+    for (const connection of this.connections) connection.deliver(this.#roster.messageFor(connection.id, Date.now()));
+  }
+
+  reload(): void {
+    this.#roster = new Roster(readClass(writeClass(this.stored)));
+    this.#openedAt = Date.now();
+    for (const connection of this.connections) later(connection.page, loadTime, connection.sendState);
+  }
+
+  /** Called in the student's page, as is disconnect. */
+  send(from: Connection, message: object): void {
+    later(this.page, latency, () => {
+      from.deliver(this.#roster.receive(from, message, Date.now())!);
+      this.received.emit();
+    });
+  }
+
+  disconnect(connection: Connection): void {
+    this.connections.delete(connection);
+    later(this.page, latency, () => this.#roster.left(connection, Date.now()));
+  }
+}
+
+interface Connection {
+  id: string;
+  incarnation: string;
+  page: Page;
+  sendState(): void;
+  deliver(message: TeacherMessage): void;
+}
+
+/** The person at a computer, who answers the dialogs of its page. */
+export interface User {
+  name: string;
+  startsAfresh: boolean;
+}
+
+/** A computer or a phone, with one tab. Its methods are called in its page, except for open. */
+export class Device {
+  page: Page;
+  /** The lab, while the page shows it. */
+  lab: Workspace | undefined;
+  /** The lesson or the gap in the page's address. */
+  place = "lesson 1";
+  user: User = { name: "", startsAfresh: false };
+  /** The gap that the lab's address names, until the lab has gone there. */
+  #link = "";
+  #loads = 0;
+
+  constructor(
+    readonly teacher: TeacherPage,
+    readonly browser: Browser,
+    readonly isLaptop: boolean,
+  ) {
+    this.page = new Page(browser);
+  }
+
+  /** Opens the link to the class. */
+  join(): void {
+    joinClass(this.teacher.publicKey);
+    this.open("lesson 1");
+  }
+
+  leave(): void {
+    leaveClass(remembered(classKey)!);
+    this.open(this.place);
+  }
+
+  /** Closes the page. A blank one takes its place. */
+  close(): void {
+    this.page.close();
+    this.page = new Page(this.browser);
+    this.lab = undefined;
+  }
+
+  open(place: string, link = ""): void {
+    this.close();
+    [this.place, this.#link] = [place, link];
+    later(this.page, loadTime / 2, () => this.#startClassScript());
+    later(this.page, loadTime, () => (isInLab(place) ? this.#startLab() : noteWork(this.place)));
+  }
+
+  /** Follows a link, which loads no page if only its fragment differs. */
+  go(place: string): void {
+    if (isInLab(place) !== isInLab(this.place)) return this.open(place, place);
+    this.place = this.#link = place;
+    if (isInLab(place)) void this.lab?.goTo(numberOf(place), undefined);
+    else later(this.page, loadTime, () => noteWork(place));
+  }
+
+  async #startLab(): Promise<void> {
+    const model = new Model(lab, newTools());
+    const editor = Object.defineProperty({}, "edited", { get: () => model.files.list }) as CodeEditor;
+    this.lab = new Workspace(model, lab, editor, {} as Reader);
+    if (await this.lab.open(() => undefined)) model.gaps.go(1);
+    recordProgress(model);
+    await this.lab.goTo(numberOf(this.#link), undefined);
+    await model.warmUp();
+  }
+
+  #startClassScript(): void {
+    const code = remembered(classKey);
+    if (!code) return;
+    const previous = previousStudent(code);
+    if (previous) {
+      const { name, startsAfresh } = this.user;
+      identify(code, previous === name ? "same" : startsAfresh ? "afresh" : "new");
+      return this.open(this.place);
+    }
+    const member = memberOf(code);
+    if (member.membership?.unnamed) member.rename(this.user.name);
+    this.#connect(member);
+  }
+
+  #connect(member: Member): void {
+    const { page, teacher } = this;
+    const connection: Connection = {
+      id: idOf(readKey(member.membership!.secret)!), // deriving the public key would take most of the time
+      incarnation: String(++this.#loads),
+      page,
+      sendState: () => teacher.send(connection, member.message(!this.isLaptop)),
+      deliver: (message) =>
+        later(page, latency, () => {
+          member.receive(message);
+          const place = member.takeCommand();
+          if (place && (this.isLaptop || !isInLab(place))) this.go(place);
+        }),
+    };
+    const record = () =>
+      member.recordProgress({ ...progressValues(progress()), ...(this.isLaptop && { laptop: "yes" }) });
+    page.addEventListener(noted, () => record() && connection.sendState());
+    page.addEventListener("pagehide", () => teacher.disconnect(connection));
+    teacher.connections.add(connection);
+    record();
+    connection.sendState();
+  }
+}
+
+/** Returns the number of a lesson or a gap, or 0. */
+export function numberOf(place: string): number {
+  return Number(place.split(" ")[1] ?? 0);
+}
