@@ -3,10 +3,17 @@
 import type { Member, State } from "../client/api";
 
 type Groups = readonly (readonly string[])[];
+const none: readonly string[] = [];
 
 /** Returns the groups after one more server is cut off from all others. */
 export function cutOff(groups: Groups, id: string): string[][] {
   return [[id], ...groups.map((group) => group.filter((other) => other !== id))];
+}
+
+/** Returns a server's side of a partition. A server that no group lists, such as a new one, is in the largest group. */
+export function groupOf(groups: Groups, id: string): readonly string[] {
+  const largest = groups.reduce((most, group) => (group.length > most.length ? group : most), groups[0] ?? none);
+  return groups.find((group) => group.includes(id)) ?? largest;
 }
 
 /** Returns the cut links as pairs of member indexes: those between different groups, and any other blocked links of
@@ -15,14 +22,13 @@ export function cutLinks(
   members: readonly Member[],
   { teaching: { groups } }: Pick<State, "teaching">,
 ): [number, number][] {
-  const largest = groups.reduce((most, group) => (group.length > most.length ? group : most), groups[0] ?? []);
-  // A server that no group lists, such as a new one, is in the largest group.
-  const groupOf = ({ id }: Member) => groups.find((group) => group.includes(id)) ?? largest;
   return members.flatMap((a, i) =>
     members
       .slice(0, i)
       .flatMap((b, j): [number, number][] =>
-        groupOf(a) !== groupOf(b) || (a.self && b.blocked) || (b.self && a.blocked) ? [[i, j]] : [],
+        groupOf(groups, a.id) !== groupOf(groups, b.id) || (a.self && b.blocked) || (b.self && a.blocked)
+          ? [[i, j]]
+          : [],
       ),
   );
 }

@@ -421,6 +421,8 @@ test("teachingText lists the settings that a lesson has changed", () => {
   // A server behind a partition still reports its role. A server behind a cut link does not.
   assert.equal(standing(member("a1", "fox", { role: "leader", reachable: false, blocked: true })), "leader");
   assert.equal(standing(member("a1", "fox", { role: "leader", reachable: false, blocked: true, stale: true })), "away");
+  const closed = { role: "leader", reachable: false, blocked: true, transport: "" } as const;
+  assert.equal(standing(member("a1", "fox", closed)), "away", "it was closed behind the partition");
 });
 
 test("healthyStatus counts reachable standbys, and says how many servers vote", () => {

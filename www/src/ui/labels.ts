@@ -35,7 +35,7 @@ const transports: Record<Transport, string> = {
 
 /** Describes the link to a member: its state and its transport. */
 export function linkText(member: Member): string {
-  if (member.blocked) return "cut off from this tab";
+  if (member.blocked && member.transport !== "") return "cut off from this tab";
   if (member.via && member.reachable) return "no direct link: another server forwards its status";
   const how = links[member.link] ?? member.link;
   const by = transports[member.transport] ?? member.transport;
@@ -68,16 +68,26 @@ export function membersOf(state: State): Member[] {
   return members.sort((a, b) => (a.id < b.id ? -1 : a.id > b.id ? 1 : 0));
 }
 
-/** Returns the role to display for a member. It is known for this server, for reachable servers, and for partitioned
- * servers, whose reports still arrive. All others are "away". */
+/** Reports whether another server is not heard from. The reports of a partitioned server still arrive. */
+export function isAway({ self, reachable, blocked, stale, transport }: Member): boolean {
+  const isBehindPartition = blocked && transport !== "" && !stale;
+  return !self && !reachable && !isBehindPartition;
+}
+
+/** Returns the role to display for a member, or "away" if it is not known. */
 export function standing(member: Member): string {
-  if (!member.self && !member.reachable && (!member.blocked || member.stale)) return "away";
-  return roleName(member.role);
+  return isAway(member) ? "away" : roleName(member.role);
+}
+
+/** Reports whether a new tab may bring an absent member back. It cannot if the member is stored in another browser. */
+export function mayReopen(member: Member, { device, role }: State): boolean {
+  return !member.self && role !== "stopped" && (member.device === "" || member.device === device);
 }
 
 /** Says which tab hosts a server whose own tab is closed. Empty for all other servers. */
-export function hostText({ host, reachable }: Member, state: State): string {
-  if (host === "" || !reachable) return "";
+export function hostText(member: Member, state: State): string {
+  const { host } = member;
+  if (host === "" || isAway(member)) return "";
   return host === state.id ? "in this tab" : `in ${nameOf(state, host)}'s tab`;
 }
 
@@ -85,6 +95,10 @@ export function hostText({ host, reachable }: Member, state: State): string {
 export function nameOf(state: State, id: string): string {
   if (id === state.id) return state.name;
   return state.members.find((member) => member.id === id)?.name ?? id.slice(0, 8);
+}
+
+export function namesOf(members: readonly Member[]): string {
+  return formatList(members.map(({ name }) => name));
 }
 
 /** Formats a number with a singular or plural noun: "1 server", "3 servers". */
@@ -176,7 +190,7 @@ export function logSentence(member: Member): string {
 /** Says that the last report of a member is old; empty if it is not. The text changes only every
  * second, and after a minute only every minute, since screen readers speak every change. */
 export function staleText(member: Member): string {
-  if (!member.stale || member.ageMs === null || standing(member) === "away") return "";
+  if (!member.stale || member.ageMs === null || isAway(member)) return "";
   const seconds = Math.floor(member.ageMs / 1000);
   return `silent for ${seconds < 60 ? `${seconds} s` : `${Math.floor(seconds / 60)} min`}`;
 }
@@ -232,9 +246,7 @@ export function roomText({ room }: State): string {
 
 /** Explains the consequences of replacing the room's link. */
 export function newLinkText(state: State): string {
-  const away = state.members
-    .filter((member) => !member.self && !member.reachable && !member.blocked)
-    .map((member) => member.name);
+  const away = state.members.filter(isAway).map((member) => member.name);
   const missing =
     away.length === 0 ? "" : ` Away: ${away.join(", ")}. Send their owners the new link so that they can return.`;
   return (

@@ -2,7 +2,7 @@
 
 import type { Member, State } from "../../client/api";
 import { button, h, onKey, renew, say } from "../../ui/dom";
-import { mayReopen, openAnotherTab } from "../invitation";
+import { openAnotherTab } from "../invitation";
 import { live } from "../live";
 import { cutOff } from "../network";
 import type { ForceCluster } from "./force-cluster";
@@ -13,6 +13,7 @@ import {
   formatThousands,
   hostText,
   linkText,
+  mayReopen,
   membersOf,
   nameOf,
   removalText,
@@ -152,7 +153,7 @@ export class ServerDetails extends HTMLElement {
       this.#facts,
       ...factsOf(member, state).map(([name, value]) => h("div", {}, h("dt", {}, name), h("dd", {}, value))),
     );
-    const there = member.self ? member.role !== "stopped" : member.reachable || member.blocked;
+    const there = member.self ? member.role !== "stopped" : member.transport !== "";
     const cut = state.teaching.groups.some((group) => group.length === 1 && group[0] === this.#id);
     this.#lead.hidden = !member.voter || member.id === state.leader || !there || cut;
     this.#campaign.hidden = !member.voter || member.role === "leader" || !there;

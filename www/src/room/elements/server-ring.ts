@@ -6,26 +6,15 @@ import type { Member, MessageEvent, State } from "../../client/api";
 import { h, say, set } from "../../ui/dom";
 import { openAnotherTab } from "../invitation";
 import { recentCommands } from "../recent-commands";
+import { serverLabels, toServerState } from "../ring-servers";
 import { TextDebouncer } from "../debounce";
 import { live } from "../live";
 import { cutLinks } from "../network";
 import type { Pick, RingServer } from "../../pictures/ring";
-import { newServer, type Role, type ServerNow } from "../../pictures/timeline";
+import { newServer, type ServerNow } from "../../pictures/timeline";
 import { describeCommands } from "../../pictures/ring-commands";
 import { Traffic } from "../../pictures/traffic";
-import {
-  hostText,
-  linkText,
-  logSentence,
-  lostLeader,
-  membersOf,
-  progressText,
-  removalText,
-  serversText,
-  staleText,
-  standing,
-  voteText,
-} from "../../ui/labels";
+import { lostLeader, membersOf, progressText, serversText } from "../../ui/labels";
 
 /** The smallest cluster that tolerates one failure. */
 const minSlots = 3;
@@ -133,68 +122,4 @@ export class ServerRing extends HTMLElement {
       message,
     );
   }
-}
-
-/** Returns the texts beside a server: its role, and then the most important fact. */
-function serverLabels(member: Member, state: State, progress: string): RingServer & { description: string } {
-  const votes = voteText(member, state);
-  const removal = removalText(member);
-  const stale = staleText(member);
-  // A crashed server does not know the state of the others.
-  const role = state.role === "stopped" && !member.self ? "not known" : standing(member);
-  const host = hostText(member, state);
-  const facts = [
-    member.self ? `, this tab` : `, ${host || linkText(member)}`,
-    `, ${role}`,
-    member.term === 0 ? "" : `, term ${member.term}`,
-    ...[logSentence(member), removal, stale, ...(member.self ? [] : [votes, progress])]
-      .filter(Boolean)
-      .map((text) => `, ${text}`),
-  ];
-  return {
-    id: member.id,
-    name: member.name,
-    standing:
-      removal || stale
-        ? [removal || stale]
-        : member.self
-          ? [`${role}, this tab`, role === "follower" ? "this tab" : role]
-          : host
-            ? [`${role}, ${host}`, host]
-            : [role],
-    note: votes || progress,
-    alarm: removal !== "" || stale !== "",
-    description: member.name + facts.join(""),
-  };
-}
-
-/** Converts a Member to the server state that the ring draws. Only this tab's own server has a known timer. */
-function toServerState(
-  member: Member,
-  state: State,
-  at: number,
-  cut: boolean,
-  indexOf: (id: string) => number | null,
-): ServerNow {
-  const { kind, remainingMs, totalMs } = state.timer;
-  // Servers behind a partition still report their state. So the ring shows each side as it is.
-  const up = member.self ? member.role !== "stopped" : member.reachable || (member.blocked && !member.stale);
-  return {
-    up,
-    cut: up && cut,
-    role: ringRole(member),
-    term: member.term,
-    votedFor: indexOf(member.votedFor),
-    leader: indexOf(member.leader),
-    votes: [],
-    commitIndex: 0,
-    lastApplied: 0,
-    firstIndex: 1,
-    log: [],
-    timer: member.self && kind !== "none" ? { kind, from: at + remainingMs - totalMs, to: at + remainingMs } : null,
-  };
-}
-
-function ringRole({ role }: Member): Role {
-  return role === "joining" || role === "stopped" || role === "standby" ? "learner" : role;
 }
