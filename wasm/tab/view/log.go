@@ -22,7 +22,11 @@ func Log(entries []raft.Entry, earlier func() []raft.Entry, repeated func(index 
 		out[i] = LogEntry{Index: e.Index, Term: e.Term, Kind: e.Kind.String()}
 		switch e.Kind {
 		case raft.EntryCommand:
-			out[i].Text = commandText(e.Data, repeated(e.Index))
+			isRepeated := repeated(e.Index)
+			out[i].Text = commandText(e.Data, isRepeated)
+			if !isRepeated {
+				out[i].Write = writeOf(e.Data)
+			}
 		case raft.EntryNoop:
 			out[i].Text = "no-op from a new leader"
 		case raft.EntryUpgrade:
@@ -54,6 +58,43 @@ func commandText(command []byte, repeated bool) string {
 		return text
 	}
 }
+
+// writeOf returns the write in a command, or nil if no user has asked for it.
+func writeOf(command []byte) *LogWrite {
+	c, err := kv.DecodeCommand(command)
+	if err != nil {
+		return nil
+	}
+	w := &LogWrite{ID: fmt.Sprint(c.Session, c.Seq), Op: c.Op.String()}
+	switch c.Op {
+	case kv.Append: // also the actions of a machine, whose key is hidden
+		return w
+	case kv.Update:
+		if !slices.ContainsFunc(c.Batch.Writes, func(w kv.Write) bool { return isInternal(w.Key) }) {
+			return w
+		}
+	case kv.Put, kv.CAS, kv.Delete:
+		if strings.HasPrefix(c.Key, kv.Hidden) {
+			return nil
+		}
+		w.Key, w.Value = c.Key, firstRunes(c.Value)
+		if c.Op == kv.CAS && !c.OldAbsent {
+			old := firstRunes(c.Old)
+			w.Old = &old
+		}
+		return w
+	}
+	return nil
+}
+
+// isInternal reports whether a key is the room's own. A lock's key is hidden, too, but a user has asked for the lock.
+func isInternal(key string) bool {
+	locks := strings.TrimSuffix(kv.LockKey("", ""), "\x00")
+	return strings.HasPrefix(key, kv.Hidden) && !strings.HasPrefix(key, locks)
+}
+
+// firstRunes shortens a value, because the newest entries accompany many updates of the state.
+func firstRunes(value string) string { return fmt.Sprintf("%.40s", value) }
 
 // configurationBefore returns the configuration in force before the entry at index. It returns an empty configuration
 // for the first entry of the log, and nil if the earlier configuration has been compacted.

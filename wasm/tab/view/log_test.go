@@ -1,9 +1,13 @@
 package view
 
 import (
+	"reflect"
+	"strings"
 	"testing"
 
 	"tabraft/raft"
+	"tabraft/raft/kv"
+	"tabraft/raft/testkit/must"
 )
 
 func TestChangeText(t *testing.T) {
@@ -30,6 +34,42 @@ func TestChangeText(t *testing.T) {
 	} {
 		if got := changeText(test.before, &test.conf); got != test.want {
 			t.Errorf("%v, then %v: %q, want %q", test.before, test.conf, got, test.want)
+		}
+	}
+}
+
+func TestEntriesHaveTheWritesOfUsersAndNoOthers(t *testing.T) {
+	old, long := "red", strings.Repeat("é", 41)
+	update := func(key string) kv.Command {
+		return kv.Command{Op: kv.Update, Batch: &kv.Batch{Writes: []kv.Write{{Key: key}}}}
+	}
+	for _, test := range []struct {
+		command kv.Command
+		want    *LogWrite
+	}{
+		{kv.Command{Op: kv.Put, Key: "k", Value: long}, &LogWrite{Op: "put", Key: "k", Value: long[:80]}},
+		{kv.Command{Op: kv.CAS, Key: "k", Old: old, Value: "v"}, &LogWrite{Op: "cas", Key: "k", Value: "v", Old: &old}},
+		{kv.Command{Op: kv.CAS, Key: "k", OldAbsent: true}, &LogWrite{Op: "cas", Key: "k"}},
+		{kv.Command{Op: kv.Delete, Key: "k"}, &LogWrite{Op: "delete", Key: "k"}},
+		{kv.Command{Op: kv.Append, Key: kv.Hidden + "machine/m", Value: "v"}, &LogWrite{Op: "append"}},
+		{update("k"), &LogWrite{Op: "update"}},
+		{update(kv.LockKey("printer", "1")), &LogWrite{Op: "update"}},
+		{update(kv.Hidden + "machine/m"), nil},
+		{kv.Command{Op: kv.Put, Key: kv.Hidden + "link", Value: "the room's key"}, nil},
+		{kv.Command{Op: kv.OpenSession}, nil},
+	} {
+		test.command.Session, test.command.Seq = 7, 9
+		data, err := test.command.AppendTo(nil)
+		must.Succeed(t, err)
+		if test.want != nil {
+			test.want.ID = "7 9"
+		}
+		entries := []raft.Entry{
+			{Index: 1, Kind: raft.EntryCommand, Data: data}, {Index: 2, Kind: raft.EntryCommand, Data: data},
+		}
+		log := Log(entries, nil, func(index uint64) bool { return index == 2 })
+		if !reflect.DeepEqual(log[0].Write, test.want) || log[1].Write != nil {
+			t.Errorf("%s has the write %+v, and its retry %+v; want %+v", log[0].Text, log[0].Write, log[1].Write, test.want)
 		}
 	}
 }

@@ -243,6 +243,21 @@ type LogEntry struct {
 	Term  uint64 `json:"term"`
 	Kind  string `json:"kind"` // "command" | "noop" | "configuration"
 	Text  string `json:"text"`
+	// Set if the entry is a write that a user asked for. It is absent for Raft's and the room's own entries, and for a
+	// retry that is known to have had no effect.
+	Write *LogWrite `json:"write,omitempty"` // LogWrite
+}
+
+// LogWrite is the write in a log entry.
+type LogWrite struct {
+	// The same for all retries of a write, and different for all other writes of the cluster.
+	ID string `json:"id"`
+	Op string `json:"op"` // "put" | "cas" | "delete" | "update" | "append"
+	// The arguments of a put, cas or delete, and otherwise empty. old is null if a cas expects no value. Of both values,
+	// only the first 40 characters are given.
+	Key   string  `json:"key"`
+	Value string  `json:"value"`
+	Old   *string `json:"old"`
 }
 
 // Kept is a server of this room whose data is archived in this browser. read(id) exports it; found(id) restores it.

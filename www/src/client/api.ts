@@ -246,6 +246,21 @@ export interface LogEntry {
   term: number;
   kind: "command" | "noop" | "configuration";
   text: string;
+  /** Set if the entry is a write that a user asked for. It is absent for Raft's and the room's own entries, and for a
+   * retry that is known to have had no effect. */
+  write?: LogWrite;
+}
+
+/** LogWrite is the write in a log entry. */
+export interface LogWrite {
+  /** The same for all retries of a write, and different for all other writes of the cluster. */
+  id: string;
+  op: "put" | "cas" | "delete" | "update" | "append";
+  /** The arguments of a put, cas or delete, and otherwise empty. old is null if a cas expects no value. Of both values,
+   * only the first 40 characters are given. */
+  key: string;
+  value: string;
+  old: string | null;
 }
 
 /** Result of a command. index and term identify its log entry or, for get, the last entry applied before the read. */

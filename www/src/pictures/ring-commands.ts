@@ -11,7 +11,7 @@ export const maxCommands = 3;
 /** The sign of each mark, and its meaning for the key and for screen readers. */
 const marks = {
   committed: ["✓", "committed"],
-  stored: ["○", "stored, not committed"],
+  stored: ["○", "stored"],
   waiting: ["…", "waiting"],
   missing: ["✕", "missing"],
 } as const;

@@ -15,6 +15,8 @@ class Tab {
     const member = (id: string, change: object) => ({ ...standing, id, reachable: true, ageMs: 0, ...change });
     const members = [member("A", { ...own, self: true }), member("B", b), member("C", c)];
     const state = { ...standing, id: "A", cluster: "1", firstIndex: 1, leader: "", members, ...own } as State;
+    state.lastApplied = state.commitIndex;
+    this.commands.observe(state);
     await this.commands.follow(state, (from, to) => {
       this.reads++;
       return Promise.resolve(this.log.map(entryOf).slice(from - 1, to));
@@ -28,15 +30,18 @@ class Tab {
   }
 }
 
+/** A line that is no put or cas has no write. A line that ends in "#N" retries the write at index N. */
 function entryOf(line: string, i: number): LogEntry {
-  const text = line.replace(/^3:/, "");
-  return { index: i + 1, term: text === line ? 2 : 3, kind: text === "no-op" ? "noop" : "command", text };
+  const [, newTerm, text = "", first = i + 1] = /^(3:)?(.*?)(?: #(\d+))?$/.exec(line)!,
+    entry: LogEntry = { index: i + 1, term: newTerm ? 3 : 2, kind: text === "no-op" ? "noop" : "command", text };
+  const [, op, key = "", old = null, value = ""] = /^(put|cas) (.*?)(?: = |: (.*) -> )(.*)$/.exec(text) ?? [];
+  return op ? { ...entry, write: { id: String(first), op: op as "put" | "cas", key, value, old } } : entry;
 }
 
 const everywhere = (text: string) => [text, text, text];
 
 test("Raft's own entries never push out a user's commands", async () => {
-  const internal = ["no-op", "client session opened", "new link", "put x = 1 (repeated, no effect)"];
+  const internal = ["no-op", "client session opened", "new link", "a retry without effect"];
   const tab = new Tab();
   tab.log = ["put x = 1"];
   for (let round = 0; round < 100; round++) {
@@ -52,10 +57,11 @@ test("a closed server keeps what it had, lacks later writes, and gets them when 
   const tab = new Tab();
   tab.log = ["put x = 1"];
   await tab.show({});
-  tab.log.push("3:no-op", "3:put y = 2");
-  const both = "x = 1 committed, y = 2 committed";
   // Its last report is even older than the first write.
   const closed = { reachable: false, lastIndex: 0, commitIndex: 0 };
+  await tab.show({}, {}, closed);
+  tab.log.push("3:no-op", "3:put y = 2");
+  const both = "x = 1 committed, y = 2 committed";
   assert.deepEqual(await tab.show({ term: 3 }, { term: 3 }, closed), [both, both, "x = 1 committed, y = 2 missing"]);
   assert.deepEqual(await tab.show({ term: 3 }, { term: 3 }, { term: 3 }), everywhere(both));
 });
@@ -87,11 +93,40 @@ test("the entry of a leader that is cut off is its own, although the others comm
 
 test("a write waits until it is in the log, and is then shown once", async () => {
   const tab = new Tab();
-  tab.log = ['put "a b" = 1'];
-  tab.commands.waiting.add({ name: "put", text: "a b = 1", after: 1 });
-  assert.equal((await tab.show({}))[0], '"a b" = 1 committed, a b = 1 waiting');
-  tab.log.push('put "a b" = 1');
-  assert.equal((await tab.show({ commitIndex: 1 }))[0], '"a b" = 1 committed, "a b" = 1 stored');
+  tab.log = ["put a b = 1"];
+  tab.commands.waiting.add({ op: "put", key: "a b", value: "1", old: null, after: 1 });
+  assert.equal((await tab.show({}))[0], "a b = 1 committed, a b = 1 waiting");
+  tab.log.push("put a b = 1");
+  assert.equal((await tab.show({ commitIndex: 1 }))[0], "a b = 1 committed, a b = 1 stored");
+});
+
+test("a write that was retried is drawn once, also before the retry is applied", async () => {
+  const tab = Object.assign(new Tab(), { log: ["put x = 1", "3:no-op", "3:put x = 1 #1"] });
+  assert.equal((await tab.show({ commitIndex: 0 }))[0], "x = 1 stored");
+  tab.log.push("3:put x = 1");
+  assert.equal((await tab.show({}))[0], "x = 1 committed, x = 1 committed", "the same text, entered again");
+});
+
+test("a write from just before a server left is not called missing, because its last report may be older", async () => {
+  const tab = Object.assign(new Tab(), { log: ["put x = 1"] });
+  assert.equal((await tab.show({}, {}, { reachable: false, lastIndex: 0, commitIndex: 0 }))[2], "x = 1 ?");
+});
+
+test("a server that has returned and left again is no longer said to lack a write", async () => {
+  const tab = new Tab(),
+    closed = { reachable: false, lastIndex: 0, commitIndex: 0 };
+  await tab.show({}, {}, closed);
+  tab.log.push("put x = 1");
+  assert.equal((await tab.show({}, {}, closed))[2], "x = 1 missing");
+  assert.equal((await tab.show({}, {}, { ...closed, lastIndex: 1 }))[2], "x = 1 ?");
+});
+
+test("a value cannot pass for another kind of entry, or for other words", async () => {
+  const tab = Object.assign(new Tab(), { log: ["put x = 1 (repeated, no effect)", "put y = ", "put z = a\u202eb"] });
+  assert.equal(
+    (await tab.show({}))[0],
+    'x = 1 (repeated, no effect) committed, y = "" committed, z = "a\ufffdb" committed',
+  );
 });
 
 test("a stopped server keeps its commands, and another cluster has none of them", async () => {

@@ -1,21 +1,19 @@
 // The newest commands of users in this tab's log, and what this tab knows about each member's copy of them.
 
-import type { LogEntry, Member, State } from "../client/api";
+import type { LogEntry, LogWrite, Member, State } from "../client/api";
 import { maxCommands, type Mark, type ShownCommand } from "../pictures/ring-commands";
-import { membersOf } from "../ui/labels";
+import { isAway, membersOf } from "../ui/labels";
 
-/** The commands that users enter, as opposed to sessions and the room's own keys: see raft/kv/describe.go. */
-const userCommand = /^(put|cas|delete|append|update|dispatch|lock|unlock) (?!.*\(repeated, no effect\)$)/;
 /** The log is searched backward, first in the entries that came with the state, and then in larger parts. */
 const firstPart = 8,
   laterParts = 250;
 /** The search gives up after this many entries without enough commands. */
 const maxSearched = 2000;
 
+type WriteEntry = LogEntry & { write: LogWrite };
+
 /** A write of this tab that has no answer yet. `after` is the log's last index when it was entered. */
-export interface WaitingWrite {
-  name: string;
-  text: string;
+export interface WaitingWrite extends Omit<LogWrite, "id"> {
   after: number;
 }
 
@@ -24,8 +22,8 @@ type ReadLog = (from: number, to: number) => Promise<LogEntry[]>;
 export class RecentCommands {
   readonly waiting = new Set<WaitingWrite>();
   /** The newest commands, oldest first. */
-  #commands: LogEntry[] = [];
-  /** The entries up to this index were committed when they were read, so they need not be read again. */
+  #commands: WriteEntry[] = [];
+  /** The entries up to this index were applied when they were read, so they need not be read again. */
   #settled = 0;
   #cluster = "";
   #version = "";
@@ -33,10 +31,21 @@ export class RecentCommands {
   #self = "";
   /** The mark of each member's copy of each command, by markKey. */
   #marks = new Map<string, Mark | undefined>();
+  /** For each member that is away: the highest index that it can have received before it left. */
+  #leftAt = new Map<string, number>();
+
+  /** Notes when members leave. It needs all states, also those that a hidden page does not draw. */
+  observe({ members }: State): void {
+    const highest = Math.max(...members.map(({ lastIndex }) => lastIndex));
+    for (const member of members) {
+      if (!isAway(member)) this.#leftAt.delete(member.id);
+      else if (!this.#leftAt.has(member.id)) this.#leftAt.set(member.id, highest);
+    }
+  }
 
   /** Catches up with a state. Several elements may call it with the same state, and the log is read only once. */
   async follow(state: State, read: ReadLog): Promise<void> {
-    const version = [state.cluster, state.term, state.lastIndex, state.commitIndex].join(" ");
+    const version = [state.cluster, state.term, state.lastIndex, state.lastApplied].join(" ");
     if (version !== this.#version && state.role !== "stopped") {
       this.#version = version;
       // Reading fails if the server has just stopped. It then keeps the commands that it had.
@@ -49,29 +58,38 @@ export class RecentCommands {
   /** Returns the commands to draw beside a member. */
   of(id: string): ShownCommand[] {
     const logged = this.#commands.map((command) => ({
-      text: shortText(command.text),
+      text: textOf(command.write) ?? command.text,
       mark: this.#marks.get(markKey(id, command)),
     }));
-    const waiting = id === this.#self ? this.#notInLog() : [];
-    return [...logged, ...waiting.map(({ text }): ShownCommand => ({ text, mark: "waiting" }))].slice(-maxCommands);
+    const waiting = (id === this.#self ? this.#notInLog() : []).map((write): ShownCommand => ({
+      text: textOf(write)!,
+      mark: "waiting",
+    }));
+    return [...logged, ...waiting].slice(-maxCommands);
+  }
+
+  /** Returns the newest command that is known to be committed, with the term of its entry. */
+  newestCommitted(): { text: string; term: number } | undefined {
+    const entry = this.#commands.filter((c) => this.#marks.get(markKey(this.#self, c)) === "committed").at(-1);
+    return entry && { text: textOf(entry.write) ?? entry.text, term: entry.term };
   }
 
   async #read(state: State, read: ReadLog): Promise<void> {
     if (state.cluster !== this.#cluster) [this.#cluster, this.#commands, this.#settled] = [state.cluster, [], 0];
     const oldest = Math.max(this.#settled + 1, state.firstIndex, state.lastIndex - maxSearched);
-    let found: LogEntry[] = [];
+    let found: WriteEntry[] = [];
     for (let to = state.lastIndex, size = firstPart; to >= oldest && found.length < maxCommands; size = laterParts) {
       const from = Math.max(oldest, to - size + 1);
-      found = [...(await read(from, to)).filter(isUserCommand), ...found];
+      found = withoutRetries([...(await read(from, to)).filter(isWrite), ...found]);
       to = from - 1;
     }
     // After a gap in what was read, the commands from before it may no longer be among the newest.
     const earlier = oldest === this.#settled + 1 ? this.#commands.filter(({ index }) => index <= this.#settled) : [];
-    this.#commands = [...earlier, ...found].slice(-maxCommands);
+    this.#commands = withoutRetries([...earlier, ...found]).slice(-maxCommands);
     // If pending commands have pushed out committed ones, a new leader may bring those back into view.
     const isFull = this.#commands.length === maxCommands,
-      hasPending = this.#commands.some(({ index }) => index > state.commitIndex);
-    this.#settled = isFull && hasPending ? 0 : Math.max(this.#settled, Math.min(state.commitIndex, state.lastIndex));
+      hasPending = this.#commands.some(({ index }) => index > state.lastApplied);
+    this.#settled = isFull && hasPending ? 0 : Math.max(this.#settled, Math.min(state.lastApplied, state.lastIndex));
   }
 
   #mark(state: State): void {
@@ -81,7 +99,8 @@ export class RecentCommands {
     for (const member of membersOf(state)) {
       for (const command of this.#commands) {
         const key = markKey(member.id, command);
-        this.#marks.set(key, combine(before.get(key), markOf(command, member, state), member));
+        const mark = markOf(command, member, state, this.#leftAt.get(member.id));
+        this.#marks.set(key, combine(before.get(key), mark, member, command.index <= state.commitIndex));
       }
     }
   }
@@ -89,40 +108,53 @@ export class RecentCommands {
   /** Returns the waiting writes that have no entry in this tab's log yet. An entry stands for only one write. */
   #notInLog(): WaitingWrite[] {
     const entries = new Set(this.#commands);
-    return [...this.waiting].filter(({ name, text, after }) => {
-      const start = bare(name === "put" ? `put ${text}` : text);
-      const entry = [...entries].find((entry) => entry.index > after && agree(bare(entry.text), start));
+    // Only the newest entries are kept, so the newest writes get them.
+    const unmatched = [...this.waiting].reverse().filter((write) => {
+      const entry = [...entries].reverse().find((entry) => isEntryOf(write, entry));
       return !entry || !entries.delete(entry);
     });
+    return unmatched.reverse();
   }
 }
 
 export const recentCommands = new RecentCommands();
 
-function isUserCommand({ kind, text }: LogEntry): boolean {
-  return kind === "command" && userCommand.test(text);
+function isWrite(entry: LogEntry): entry is WriteEntry {
+  return entry.write !== undefined;
 }
 
-/** Words a cas as a condition, because it is committed also if it changes nothing. */
-function shortText(text: string): string {
-  return text.replace(/^put /, "").replace(/^cas (.+?): (.+?) -> /, "if $1 is $2: ");
+/** Keeps the first entry of each write. A server knows that another one is a retry only once it has applied it. */
+function withoutRetries(entries: readonly WriteEntry[]): WriteEntry[] {
+  return entries.filter((entry) => entries.find(({ write }) => write.id === entry.write.id) === entry);
+}
+
+function isEntryOf({ op, key, value, after }: WaitingWrite, { index, write }: WriteEntry): boolean {
+  const isSameWrite = write.op === op && write.key === key && value.startsWith(write.value);
+  return index > after && isSameWrite;
+}
+
+/** Words the console's writes. A cas is a condition, because it is committed also if it changes nothing. */
+function textOf({ op, key, value, old }: Omit<LogWrite, "id">): string | undefined {
+  if (op === "put") return `${quoted(key)} = ${quoted(value)}`;
+  if (op === "cas") return `if ${quoted(key)} is ${old === null ? "nothing" : quoted(old)}: ${quoted(value)}`;
+  return op === "delete" ? `delete ${quoted(key)}` : undefined;
+}
+
+/** Quotes a text that is empty, has invisible parts, or could be confused with the words around it. */
+function quoted(text: string): string {
+  const isPlain = text !== "" && text !== "nothing" && !/^ | $|["=:\p{C}]/u.test(text);
+  return isPlain ? text : JSON.stringify(text).replace(/\p{C}/gu, "�");
 }
 
 function markKey(member: string, { index, term }: LogEntry): string {
   return `${member} ${index} ${term}`;
 }
 
-/** Removes from a command's text what the log adds to it: quotes and escapes, and all from where it was shortened. */
-function bare(text: string): string {
-  return text.replace(/….*/s, "").replace(/["\\]/g, "");
-}
-
-function agree(a: string, b: string): boolean {
-  return a.startsWith(b) || b.startsWith(a);
-}
-
-/** Returns the mark that a state proves for a member's copy of an entry of this tab's log, or undefined. */
-function markOf({ index, term }: LogEntry, member: Member, state: State): Mark | undefined {
+/**
+ * Returns the mark that a state proves for a member's copy of an entry of this tab's log, or undefined. If the member
+ * is away, it may have received the entries up to leftAt after its last report.
+ */
+function markOf({ index, term }: LogEntry, member: Member, state: State, leftAt = 0): Mark | undefined {
   const isCommitted = index <= state.commitIndex;
   if (member.self) return isCommitted ? "committed" : index <= state.durableIndex ? "stored" : "waiting";
   // A committed index holds the same entry on every server that knows of the commit (section 5.4.3).
@@ -132,14 +164,22 @@ function markOf({ index, term }: LogEntry, member: Member, state: State): Mark |
     leadsSinceCommit = isCommitted && member.id === state.leader; // Leader Completeness
   if (isMatched || isAuthor || leadsSinceCommit) return isCommitted ? "committed" : "stored";
   // The report of a connected server is always a moment late, so only an absent one is said to lack an entry.
-  const isAbsent = !member.reachable && member.ageMs !== null;
+  const isAbsent = !member.reachable && member.ageMs !== null && index > leftAt;
   return isAbsent && (member.lastIndex < index || member.term < term) ? "missing" : undefined;
 }
 
 /** Combines a new mark with the previous one, so that a server keeps what it was last known to have. */
-function combine(before: Mark | undefined, now: Mark | undefined, { self, reachable }: Member): Mark | undefined {
+function combine(
+  before: Mark | undefined,
+  now: Mark | undefined,
+  member: Member,
+  isCommitted: boolean,
+): Mark | undefined {
   if (before === "committed") return before;
-  if (now === undefined) return before;
+  // A server that returns lacks a command until it reports otherwise. If it leaves again first, nothing is known.
+  if (before === "missing") return now ?? (member.reachable ? before : undefined);
   // The last report of an absent server can be older than its last acknowledgment.
-  return now === "missing" && before === "stored" && !self && !reachable ? before : now;
+  const isOutdated = now === undefined || (now === "missing" && before === "stored"),
+    mark = isOutdated ? before : now;
+  return mark === "stored" && isCommitted ? "committed" : mark;
 }

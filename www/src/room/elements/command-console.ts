@@ -43,9 +43,10 @@ export class CommandConsole extends CommandLine {
       document.querySelector<KeysHelp>("tabraft-keys")!.open();
       return "the help is open; ? opens it, too";
     }
-    const answered = showWhileWaiting(command);
+    const respelled = await withStoredSpelling(command),
+      answered = showWhileWaiting(respelled);
     try {
-      return await run(await withStoredSpelling(command), began);
+      return await run(respelled, began);
     } finally {
       answered();
       live.redraw();
@@ -56,9 +57,13 @@ export class CommandConsole extends CommandLine {
 /** Shows a slow write beside this tab's server, until the returned function is called. */
 function showWhileWaiting(command: ServerCommand): () => void {
   if (!("key" in command) || command.name === "get" || !live.state) return () => {};
-  const { name, key } = command,
-    text = name === "put" ? `${key} = ${command.value}` : `${name} ${key}`,
-    write = { name, text, after: live.state.lastIndex };
+  const write = {
+    op: command.name,
+    key: command.key,
+    value: "value" in command ? command.value : "",
+    old: "old" in command ? command.old : null,
+    after: live.state.lastIndex,
+  };
   const timer = setTimeout(() => {
     recentCommands.waiting.add(write);
     live.redraw();
