@@ -38,6 +38,13 @@ func (n *diagnostics) setMembers(conf raft.Configuration) {
 	}
 }
 
+// configuration returns the current configuration. Unlike the node's status, it is available in the node's loop.
+func (n *diagnostics) configuration() raft.Configuration {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.conf
+}
+
 // areVoters reports whether both servers are voters.
 func (n *diagnostics) areVoters(a, b raft.ID) bool {
 	n.mu.Lock()

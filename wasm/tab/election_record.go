@@ -2,82 +2,85 @@ package tab
 
 import (
 	"slices"
-	"time"
+	"sync"
 
 	"tabraft/raft"
 	"tabraft/wasm/tab/view"
 )
 
-// This file records the messages of the last election, so that tabraft's first page can replay it. The record is kept
-// in the server, because a hidden page gets no message events. It begins with the old leader's last message, and ends
-// with the new leader's first entry and its acknowledgments.
+// This file records the last election, so that tabraft's first page can describe and replay it. The record is kept in
+// the server, because a hidden page gets no message events. It begins with the old leader's last message, and ends with
+// the new leader's first entry and its acknowledgments.
 
 const (
-	// maxElectionEvents limits a record. An election without a quorum repeats forever, so a full record drops its
-	// oldest events, except for the first keptElectionEvents, which show how the leader was lost.
-	maxElectionEvents  = 96
-	keptElectionEvents = 2
+	// maxElectionEvents limits a record, because an election without a quorum repeats forever: see makeRoom.
+	maxElectionEvents = 96
+	// keptElectionEvents is the number of events at a record's start that always stay. They show how the leader was lost.
+	keptElectionEvents = 16
 	// firstEntryWindow is the number of a new leader's messages and replies in which its first entry is looked for.
 	firstEntryWindow = 64
 )
 
-// electionTrace builds the view.ElectionRecord of each election. The mutex of electionRecorder guards it.
+// electionTrace builds the view.ElectionRecord of each election.
 type electionTrace struct {
-	current view.ElectionRecord // the events since the leader's last message
-	last    view.ElectionRecord // the last election that has ended; its Term is 0 if there was none
-	window  int                 // what remains of firstEntryWindow for last
-	closed  bool                // the connection to the leader is closed
-	// voteTerm is the last term in which this server has asked for votes or granted one. It ignores older leaders.
-	voteTerm uint64
+	inc *incarnation
+
+	mu        sync.Mutex
+	current   view.ElectionRecord // the events since the leader's last message
+	last      view.ElectionRecord // the last election that has ended; its Term is 0 if there was none
+	window    int                 // what remains of firstEntryWindow for last
+	connected map[raft.ID]bool
+	// leaderTerm is the term of the newest leader, or 0 before the first one. voteTerm is the last term in which this
+	// server has asked for votes or granted one. The leaders of earlier terms than these are ignored.
+	leaderTerm, voteTerm uint64
 }
 
-// traceMessage adds a message to the record for a replay. It must be called before observeMessage, which moves on to a
-// new leader.
-func (e *electionRecorder) traceMessage(m *raft.Message, received, lost bool, now func() time.Duration) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
+// addMessage records a message that this server has sent or received.
+func (t *electionTrace) addMessage(m *raft.Message, received bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	switch m.Type {
 	case raft.RequestPreVote, raft.RequestPreVoteReply, raft.RequestVote, raft.RequestVoteReply, raft.TimeoutNow:
-		e.trace.add(electionEvent(m, received, lost, now()))
+		t.add(t.eventOf(m, received))
 		isVote := m.Type == raft.RequestVote || m.Type == raft.RequestVoteReply
 		if isVote && !received && !m.Reject {
-			e.trace.voteTerm = m.Term
+			t.voteTerm = m.Term
 		}
 	case raft.AppendEntries, raft.InstallSnapshot:
-		if m.Term < max(e.leader.term, e.trace.voteTerm) || lost {
-			return
+		if m.Term >= max(t.leaderTerm, t.voteTerm) {
+			t.addLeaderMessage(t.eventOf(m, received))
 		}
-		if m.Term > e.leader.term && e.leader.id != raft.None {
-			e.trace.finish(m.Term)
-		}
-		event := electionEvent(m, received, lost, now())
-		e.trace.addReplication(event)
-		e.trace.restart(event)
 	case raft.AppendEntriesReply:
-		if e.trace.window > 0 {
-			e.trace.addReplication(electionEvent(m, received, lost, now()))
+		if t.window > 0 {
+			t.addAcknowledgment(t.eventOf(m, received))
 		}
 	}
 }
 
-// traceConnection adds to the record for a replay that the connection to a server has opened or closed.
-func (e *electionRecorder) traceConnection(id raft.ID, isOpen bool, now time.Duration) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if e.trace == nil || id != e.leader.id {
+// traceConnection records that the connection to a server has opened or closed.
+func (inc *incarnation) traceConnection(id raft.ID, isOpen bool) {
+	t := inc.trace
+	if t == nil {
 		return
 	}
-	e.trace.closed = !isOpen
-	if !isOpen {
-		e.trace.add(view.ElectionEvent{AtMs: now.Milliseconds(), Kind: view.ElectionClosed, Peer: id})
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	e := view.ElectionEvent{AtMs: inc.s.cfg.Clock.Now().Milliseconds(), Kind: view.ElectionOpened, Peer: id}
+	if isOpen {
+		t.connected[id] = true
+	} else {
+		e.Kind = view.ElectionClosed
+		delete(t.connected, id)
 	}
+	t.add(e)
 }
 
-func electionEvent(m *raft.Message, received, lost bool, now time.Duration) view.ElectionEvent {
-	e := view.ElectionEvent{AtMs: now.Milliseconds(), Kind: view.ElectionSent, Type: m.Type.String(), Peer: m.To,
-		Term: m.Term, Rejected: m.Reject, Entries: len(m.Entries), Lost: lost}
-	if received {
-		e.Kind, e.Peer = view.ElectionReceived, m.From
+func (t *electionTrace) eventOf(m *raft.Message, received bool) view.ElectionEvent {
+	e := view.ElectionEvent{AtMs: t.inc.s.cfg.Clock.Now().Milliseconds(), Kind: view.ElectionReceived,
+		Type: m.Type.String(), Peer: m.From, Term: m.Term, Rejected: m.Reject, Entries: len(m.Entries)}
+	if !received {
+		e.Kind, e.Peer = view.ElectionSent, m.To
+		e.Lost = !t.connected[m.To] || t.inc.isCutFrom(m.To)
 	}
 	return e
 }
@@ -85,38 +88,98 @@ func electionEvent(m *raft.Message, received, lost bool, now time.Duration) view
 // add appends an event to the election that may be under way.
 func (t *electionTrace) add(e view.ElectionEvent) {
 	if len(t.current.Events) == maxElectionEvents {
-		t.current.Events = slices.Delete(t.current.Events, keptElectionEvents, keptElectionEvents+1)
-		t.current.Omitted++
+		t.makeRoom()
 	}
 	t.current.Events = append(t.current.Events, e)
 }
 
-// restart begins a new record with a message of the current leader, which shows that no election has replaced it.
-func (t *electionTrace) restart(e view.ElectionEvent) {
+// makeRoom removes one event from the older half of the current record. If possible, that is a retry, which is then
+// counted in its first attempt. Otherwise it is a message rather than a connection, on which later pictures depend.
+func (t *electionTrace) makeRoom() {
+	events := t.current.Events
+	oldestMessage := -1
+	for i := keptElectionEvents; i < maxElectionEvents/2; i++ {
+		if events[i].Type == "" {
+			continue
+		}
+		first := slices.IndexFunc(events[:i], func(e view.ElectionEvent) bool { return isSameMessage(e, events[i]) })
+		if first >= 0 {
+			events[first].Repeats += 1 + events[i].Repeats
+			t.current.Events = slices.Delete(events, i, i+1)
+			return
+		}
+		if oldestMessage < 0 {
+			oldestMessage = i
+		}
+	}
+	dropped := max(oldestMessage, keptElectionEvents)
+	t.current.Omitted += 1 + events[dropped].Repeats
+	t.current.Events = slices.Delete(events, dropped, dropped+1)
+}
+
+func isSameMessage(a, b view.ElectionEvent) bool {
+	a.AtMs, a.Repeats = b.AtMs, b.Repeats
+	return a == b
+}
+
+// addLeaderMessage records a message of the newest leader. Its first one ends an election, even if it is lost.
+func (t *electionTrace) addLeaderMessage(e view.ElectionEvent) {
+	if e.Term > t.leaderTerm && t.leaderTerm > 0 {
+		t.finish(e)
+	}
+	t.leaderTerm = e.Term
+	if t.window > 0 && e.Term == t.last.Term {
+		t.window--
+		// The leader sends to all members before it gets a reply. Any later message is not its first.
+		if !t.lastHas(e.Peer, e.Type) && !t.lastHas(raft.None, raft.AppendEntriesReply.String()) {
+			t.last.Events = append(t.last.Events, e)
+		}
+	}
+	if e.Lost {
+		return
+	}
+	// The message shows that no election has replaced the leader, so a new record begins with it.
 	t.current = view.ElectionRecord{Events: append(t.current.Events[:0], e)}
-	if t.closed { // the message was still in the node's inbox when the connection closed
+	if !t.connected[e.Peer] { // the message was still in the node's inbox when the connection closed
 		t.add(view.ElectionEvent{AtMs: e.AtMs, Kind: view.ElectionClosed, Peer: e.Peer})
 	}
 }
 
-// finish ends the current record, because a leader of the given term has appeared.
-func (t *electionTrace) finish(term uint64) {
-	t.last, t.current = t.current, view.ElectionRecord{}
-	t.last.Term, t.window, t.closed = term, firstEntryWindow, false
+// addAcknowledgment adds a reply to the last election, if it is the first to accept the new leader's first message.
+func (t *electionTrace) addAcknowledgment(e view.ElectionEvent) {
+	t.window--
+	wasReached := slices.ContainsFunc(t.last.Events, func(request view.ElectionEvent) bool {
+		isFirstEntry := request.Type == raft.AppendEntries.String() && request.Term == t.last.Term
+		return isFirstEntry && request.Peer == e.Peer && !request.Lost
+	})
+	isAccepted := e.Term == t.last.Term && !e.Rejected
+	if wasReached && isAccepted && !t.lastHas(e.Peer, e.Type) {
+		t.last.Events = append(t.last.Events, e)
+	}
 }
 
-// addReplication adds a message of the new leader, or a reply to it, to the last election. Of each server, only the
-// first request and the first acknowledgment are kept.
-func (t *electionTrace) addReplication(e view.ElectionEvent) {
-	if t.window == 0 || e.Term != t.last.Term || e.Rejected {
-		return
-	}
-	t.window--
-	isRepeat := slices.ContainsFunc(t.last.Events, func(old view.ElectionEvent) bool {
-		return old.Term == e.Term && old.Type == e.Type && old.Peer == e.Peer
+// lastHas reports whether the last election has a message of a type in its winner's term. raft.None matches any peer.
+func (t *electionTrace) lastHas(peer raft.ID, messageType string) bool {
+	return slices.ContainsFunc(t.last.Events, func(e view.ElectionEvent) bool {
+		return e.Term == t.last.Term && e.Type == messageType && (peer == raft.None || e.Peer == peer)
 	})
-	if !isRepeat {
-		t.last.Events = append(t.last.Events, e)
+}
+
+// finish ends the current record at the new leader's first message.
+func (t *electionTrace) finish(first view.ElectionEvent) {
+	t.last, t.current = t.current, view.ElectionRecord{}
+	t.last.Term, t.window = first.Term, firstEntryWindow
+	self, conf := t.inc.s.id, t.inc.diagnostics.configuration()
+	ids := append([]raft.ID{self, first.Peer}, conf.Members()...)
+	for _, e := range t.last.Events {
+		if e.Type != "" {
+			ids = append(ids, e.Peer)
+		}
+	}
+	slices.Sort(ids)
+	for _, id := range slices.Compact(ids) {
+		t.last.Servers = append(t.last.Servers, view.ElectionServer{ID: id, Name: view.Name(id), Voter: conf.IsVoter(id),
+			Connected: id == self || t.connected[id], Cut: id != self && t.inc.isCutFrom(id)})
 	}
 }
 
@@ -124,16 +187,16 @@ func (t *electionTrace) addReplication(e view.ElectionEvent) {
 // was none since the server started, or if Config.RecordsElections is not set.
 func (s *Server) ElectionRecord() *view.ElectionRecord {
 	inc, _ := s.current()
-	if inc == nil {
+	if inc == nil || inc.trace == nil {
 		return nil
 	}
-	e := &inc.elections
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if e.trace == nil || e.trace.last.Term == 0 {
+	t := inc.trace
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.last.Term == 0 {
 		return nil
 	}
-	record := e.trace.last
-	record.Events = slices.Clone(record.Events)
+	record := t.last
+	record.Servers, record.Events = slices.Clone(record.Servers), slices.Clone(record.Events)
 	return &record
 }

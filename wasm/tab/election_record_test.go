@@ -3,12 +3,16 @@
 package tab
 
 import (
+	"cmp"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/testkit/must"
 	"tabraft/wasm/tab/view"
 )
 
@@ -86,8 +90,63 @@ func TestRecordOfAPartitionHasNoClosedConnection(t *testing.T) {
 		old.Faults().Isolate(false)
 		w.awaitLeader(old, winner, voter)
 		wantRecord(t, old, `^sent AppendEntries, (sent RequestPreVote!, )+.*received AppendEntries, `, winner, voter)
-		if r := old.ElectionRecord(); r.Omitted == 0 || len(r.Events) > maxElectionEvents+2*raft.MaxMembers {
-			t.Errorf("the record has %d events, and omits %d", len(r.Events), r.Omitted)
+		r, attempts := old.ElectionRecord(), 0
+		for _, e := range r.Events {
+			if e.Type == raft.RequestPreVote.String() && e.Peer == winner.id {
+				attempts += 1 + e.Repeats
+			}
+		}
+		isCounted := r.Omitted == 0 && attempts > int(3*time.Minute/(2*tuning.ElectionTimeout))
+		if !isCounted || len(r.Events) > maxElectionEvents+2*raft.MaxMembers {
+			t.Errorf("the record has %d events for %d attempts, and omits %d", len(r.Events), attempts, r.Omitted)
+		}
+	})
+}
+
+// The new leader sends to its members in the order of their IDs, so its first message may go to the server that is cut
+// off, or closed.
+func TestWinnerHasARecordWhicheverServerWasLost(t *testing.T) {
+	for position := range 3 {
+		t.Run(strconv.Itoa(position), func(t *testing.T) {
+			virtualWorld(t, func(t *testing.T, w *world) {
+				w.recordsElections = true
+				servers := w.tabs(3, "broadcast")
+				slices.SortFunc(servers, func(a, b *testServer) int { return cmp.Compare(a.id, b.id) })
+				old := servers[position]
+				if w.awaitLeader(servers...) != old {
+					must.Succeed(t, old.Transfer(t.Context(), old.id))
+				}
+				w.awaitLeader(servers...)
+				teaching := old.Teaching()
+				teaching.Groups = [][]raft.ID{{old.id}}
+				must.Succeed(t, old.Teach(teaching))
+				winner := w.awaitLeader(without(servers, old)...)
+				if r := winner.ElectionRecord(); r == nil || r.Term != winner.State().Term || !r.Servers[position].Cut {
+					t.Errorf("the record of term %d is %+v", winner.State().Term, r)
+				}
+			})
+		})
+	}
+}
+
+func TestRecordKnowsWhoWasConnected(t *testing.T) {
+	virtualWorld(t, func(t *testing.T, w *world) {
+		w.recordsElections, w.settings = true, view.Settings{}
+		servers := w.tabs(3, "broadcast")
+		old := w.awaitLeader(servers...)
+		closed, survivor := without(servers, old)[0], without(servers, old)[1]
+		closed.Leave()
+		time.Sleep(time.Second)
+		old.Crash()
+		time.Sleep(5 * time.Second)
+		must.Succeed(t, old.Restart())
+		w.awaitLeader(old, survivor)
+		wantRecord(t, survivor, `^(sent \w+!, )+$`, closed)
+		wantRecord(t, survivor, `^received AppendEntries, closed, (sent RequestPreVote!, )+opened, `, old)
+		for _, s := range survivor.ElectionRecord().Servers {
+			if s.Connected == (s.ID == closed.id) {
+				t.Errorf("%s is closed, and the record has %+v", closed.id, s)
+			}
 		}
 	})
 }

@@ -21,7 +21,6 @@ type electionRecorder struct {
 	votes     []raft.ID
 	successor raft.ID
 	last      *view.Election // the last change of leader; immutable, so digests can be compared by pointer
-	trace     *electionTrace // nil unless Config.RecordsElections is set
 }
 
 // leaderSeen is a leader, its term, and the time of its latest message.

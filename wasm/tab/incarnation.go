@@ -39,6 +39,7 @@ type incarnation struct {
 	search      extrasSearch
 	diagnostics diagnostics
 	elections   electionRecorder
+	trace       *electionTrace // nil unless Config.RecordsElections is set
 	histories   histories
 	reads       historyReads
 	quiet       quietState
@@ -74,7 +75,7 @@ func (s *Server) newIncarnation(number int) (*incarnation, error) {
 	inc.machine.OnWrite(func(key string) { inc.written = append(inc.written, key) })
 	inc.search.inc = inc
 	if s.cfg.RecordsElections {
-		inc.elections.trace = &electionTrace{}
+		inc.trace = &electionTrace{inc: inc, connected: map[raft.ID]bool{}}
 	}
 	inc.reads.parts = make(chan receivedPart, 1)
 	inc.queue.inc, inc.queue.inFlight = inc, map[string]keyUse{}
@@ -162,8 +163,8 @@ func (inc *incarnation) observe(e node.Event) {
 	}
 	if e.Message != nil {
 		received := e.Kind == node.EventReceived
-		if inc.s.cfg.RecordsElections {
-			inc.elections.traceMessage(e.Message, received, !received && inc.isCutFrom(e.Peer), inc.s.cfg.Clock.Now)
+		if inc.trace != nil {
+			inc.trace.addMessage(e.Message, received)
 		}
 		inc.elections.observeMessage(e.Message, received, inc.s.cfg.Clock.Now)
 	}

@@ -50,22 +50,34 @@ func (f *Facts) election(members []Member) *Election {
 	return &e
 }
 
-// ElectionRecord is one server's part in a change of leader, for a replay: see www/src/room/replay/record.ts.
+// ElectionRecord is one server's part in a change of leader, for the first page: see www/src/room/election.ts.
 type ElectionRecord struct {
-	Term   uint64          `json:"term"` // the term that the new leader won
-	Events []ElectionEvent `json:"events"`
-	// Omitted is the number of events that were dropped from the start of a long election.
+	Term uint64 `json:"term"` // the term that the new leader won
+	// Servers are the members at the end of the election, and the peers of its messages, in the order of their ids.
+	Servers []ElectionServer `json:"servers"`
+	Events  []ElectionEvent  `json:"events"`
+	// Omitted is the number of events that were dropped from a long election.
 	Omitted int `json:"omitted"`
+}
+
+// ElectionServer is a server as the recording server knew it at the end of an election.
+type ElectionServer struct {
+	ID        raft.ID `json:"id"`
+	Name      string  `json:"name"`
+	Voter     bool    `json:"voter"`
+	Connected bool    `json:"connected"`
+	Cut       bool    `json:"cut"` // a user had cut the link to it
 }
 
 // The values of ElectionEvent.Kind.
 const (
 	ElectionSent     = "sent"
 	ElectionReceived = "received"
-	ElectionClosed   = "closed" // the connection to the leader has closed
+	ElectionClosed   = "closed" // the connection to the peer has closed
+	ElectionOpened   = "opened"
 )
 
-// ElectionEvent is a message between this server and a peer, or the end of their connection.
+// ElectionEvent is a message between this server and a peer, or the start or end of their connection.
 type ElectionEvent struct {
 	AtMs     int64   `json:"atMs"` // real time, on this server's clock
 	Kind     string  `json:"kind"`
@@ -74,5 +86,7 @@ type ElectionEvent struct {
 	Term     uint64  `json:"term"`
 	Rejected bool    `json:"rejected"`
 	Entries  int     `json:"entries"`
-	Lost     bool    `json:"lost"` // the message was sent over a link that a user had cut
+	Lost     bool    `json:"lost"` // the message was sent without a connection, or over a link that a user had cut
+	// Repeats is the number of later, equal messages that have no event of their own.
+	Repeats int `json:"repeats"`
 }

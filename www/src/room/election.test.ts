@@ -1,66 +1,104 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { State } from "../client/api";
-import { ElectionNarrator } from "./election";
+import type { Election, State } from "../client/api";
+import { LastElection, refreshed, type ElectionEvent, type ElectionRecord } from "./election";
 
-/** Returns the state of the server Fox after Owl has replaced Bear as leader. */
-function state(handover: boolean, bear: object | null): State {
-  const members = ["Owl", "Fox"].map((name) => ({ id: name[0], name, reachable: true }));
-  return {
+interface Case {
+  election?: Partial<Election>;
+  /** Bear as a member now, and at the end of the election. */
+  bear?: object | null;
+  recordedBear?: object;
+  /** The milliseconds after Bear's last message at which its connection closed. */
+  closedAt?: number;
+  voters?: string;
+  bearsTerm?: number;
+}
+
+/** Returns the state and the record of the server Fox after Owl has replaced Bear as leader. */
+function after({ election, bear = {}, recordedBear, closedAt, voters = "BFO", bearsTerm = 4 }: Case) {
+  const member = (name: string) => ({ id: name[0]!, name, reachable: true, connected: true, cut: false });
+  const state = {
     id: "F",
     name: "Fox",
     leader: "O",
-    members: bear ? [...members, { id: "B", name: "Bear", ...bear }] : members,
-    configuration: { voters: bear ? ["B", "F", "O"] : ["F", "O"], outgoing: [] as string[] },
-    election: { term: 5, leader: "O", previous: "B", handover, votes: ["O", "F"], durationMs: 48 },
-  } as State;
+    members: [member("Owl"), member("Fox"), ...(bear ? [{ ...member("Bear"), ...bear }] : [])],
+    election: { term: 5, leader: "O", previous: "B", handover: false, votes: ["O", "F"], durationMs: 48, ...election },
+  } as unknown as State;
+  const events = [
+    { atMs: 0, kind: "received", type: "AppendEntries", peer: "B", term: bearsTerm },
+    ...(closedAt === undefined ? [] : [{ atMs: closedAt, kind: "closed", type: "", peer: "B" }]),
+  ] as ElectionEvent[];
+  const servers = [{ ...member("Bear"), ...recordedBear }, member("Fox"), member("Owl"), member("X"), member("Y")],
+    record: ElectionRecord = {
+      term: 5,
+      events,
+      omitted: 0,
+      servers: servers.map((server) => ({ ...server, voter: voters.includes(server.id) })),
+    };
+  return { state, record };
 }
 
-test("the summary names the cause of an election", () => {
-  for (const [handover, bear, cause] of [
-    [true, { reachable: false }, "handed over leadership and left"],
-    [true, { reachable: true }, "handed over leadership"],
-    [false, { reachable: false }, "left"],
-    [false, { reachable: false, blocked: true }, "was cut off"],
-    [false, { reachable: true }, "lost its leadership"],
-  ] as const) {
-    const { headline, details } = new ElectionNarrator().follow(state(handover, bear), 0)!;
+function summary(change: Case) {
+  const { state, record } = after(change);
+  return new LastElection().follow(state, async () => record);
+}
+
+test("the summary names the cause of an election", async () => {
+  const handover = { handover: true };
+  for (const [change, cause] of [
+    [{ election: handover, closedAt: 1 }, "handed over leadership and left"],
+    [{ election: handover, bear: { reachable: false } }, "handed over leadership and left"],
+    [{ election: handover }, "handed over leadership"],
+    [{ closedAt: 30 }, "left"],
+    [{ recordedBear: { cut: true } }, "was cut off"],
+    [{}, "lost its leadership"],
+  ] as [Case, string][]) {
+    const { headline, details } = (await summary(change))!;
     assert.equal(headline, `The leader, Bear, ${cause}. Owl was elected in term 5.`);
-    assert.ok(details.startsWith(`Votes: Owl and Fox (2 of 3). ${handover ? "The handover" : "Failover"} took 48 ms`));
+    assert.equal(details, `Votes: Owl and Fox (2 of 3). ${change.election ? "The handover" : "Failover"} took 48 ms.`);
   }
 });
 
-test("the summary stays the same when the old leader returns, is removed, or leaves much later", () => {
-  for (const [first, later] of [
-    [{ reachable: false }, { reachable: true }],
-    [{ reachable: false }, null],
-    [{ reachable: true }, { reachable: false }],
-  ] as const) {
-    const narrator = new ElectionNarrator();
-    assert.deepEqual(narrator.follow(state(true, first), 0), narrator.follow(state(true, later), 60_000));
+test("the cause does not depend on what the old leader has done since the election", async () => {
+  for (const bear of [{ reachable: true }, { reachable: false }, null]) {
+    assert.match((await summary({ closedAt: 30, bear }))!.headline, /Bear, left/);
+    assert.match((await summary({ closedAt: 9000, bear }))!.headline, /Bear, lost its leadership/);
   }
 });
 
-test("the number of votes never contradicts the number of voters", () => {
-  for (const [voters, outgoing, votes, share] of [
-    ["BFO", "FO", "OFB", "3 of 3"],
-    ["FO", "BFO", "OFB", "3 of 3"],
-    ["FO", "", "OFB", "a majority"],
-    ["ABCFO", "", "OF", "a majority"],
-  ] as const) {
-    const now = state(false, {});
-    Object.assign(now.configuration, { voters: [...voters], outgoing: [...outgoing] });
-    now.election!.votes = [...votes];
-    assert.ok(new ElectionNarrator().follow(now, 0)!.details.includes(`(${share})`), `${votes} of ${voters}`);
-  }
+test("a server that has missed a term does not say who led before the winner", async () => {
+  const { headline, details, previous } = (await summary({ bearsTerm: 3 }))!;
+  assert.deepEqual(
+    [headline, details, previous],
+    ["Owl was elected in term 5.", "Votes: Owl and Fox (2 of 3).", undefined],
+  );
 });
 
-test("there is no summary once a leader of a later term is shown", () => {
+test("votes are listed only if they are a majority of the voters", async () => {
+  for (const [voters, votes, tally] of [
+    ["BFO", "OFB", "Votes: Owl, Fox, and Bear (3 of 3)."],
+    ["FO", "OFB", "A majority voted for it."],
+    ["BFOXY", "OF", "A majority voted for it."],
+  ] as const)
+    assert.ok((await summary({ voters, election: { votes: [...votes] } }))!.details.startsWith(tally), tally);
+});
+
+test("there is no summary once a leader of a later term is shown", async () => {
   const bear = { reachable: false, blocked: true, role: "leader" };
-  assert.ok(new ElectionNarrator().follow(state(false, { ...bear, term: 4 }), 0));
-  assert.equal(new ElectionNarrator().follow(state(false, { ...bear, term: 6 }), 0), undefined);
+  assert.ok(await summary({ bear: { ...bear, term: 4 } }));
+  assert.equal(await summary({ bear: { ...bear, term: 6 } }), undefined);
 });
 
-test("there is no summary once its leader has lost the leadership", () => {
-  assert.equal(new ElectionNarrator().follow({ ...state(false, null), leader: "" }, 0), undefined);
+test("there is no summary once its leader has lost the leadership", async () => {
+  const { state, record } = after({});
+  assert.equal(await new LastElection().follow({ ...state, leader: "" }, async () => record), undefined);
+});
+
+test("a summary always has a record to replay", async () => {
+  const { state, record } = after({}),
+    stopped = () => Promise.reject(new Error("stopped"));
+  for (const read of [async () => null, async () => ({ ...record, term: 6 }), stopped]) {
+    assert.equal(await new LastElection().follow(state, read), undefined);
+    assert.deepEqual((await refreshed((await summary({}))!, read)).record, record);
+  }
 });

@@ -1,90 +1,118 @@
 // Describes a change of leader in two sentences: what happened to the old leader, and how the new one was elected.
 
 import type { Election, State } from "../client/api";
-import type { TimelineServer } from "../pictures/timeline";
-import { duration, formatList, nameOf } from "../ui/labels";
+import { duration, formatList, isAway, nameOf } from "../ui/labels";
 
-/**
- * If the previous leader disconnects more than this many milliseconds after an election, its disconnection is not
- * considered the cause.
- */
-const causeWindow = 10_000;
-
-export interface ElectionSummary {
+/** view.ElectionRecord in wasm/tab/view/election.go, which describes the fields. */
+export interface ElectionRecord {
   term: number;
-  headline: string;
-  details: string;
-  election: Election;
-  /** Why the previous leader was replaced, if this server knows. */
-  cause: "left" | "was cut off" | undefined;
-  /** The members at the time of the election, in the order of the ring. */
-  servers: readonly TimelineServer[];
+  servers: { id: string; name: string; voter: boolean; connected: boolean; cut: boolean }[];
+  events: ElectionEvent[];
+  omitted: number;
 }
 
-/**
- * Derives a summary of the last election from a server's state updates. It must receive every update, because the
- * previous leader may later come back or be removed, which would hide why it was replaced.
- */
-export class ElectionNarrator {
-  #term = 0;
-  #since = 0;
-  #cause: ElectionSummary["cause"];
-  #voters: readonly string[] = [];
-  #members: readonly string[] = [];
-  #names = new Map<string, string>();
+export interface ElectionEvent {
+  atMs: number;
+  kind: "sent" | "received" | "closed" | "opened";
+  type: string;
+  peer: string;
+  term: number;
+  rejected: boolean;
+  entries: number;
+  lost: boolean;
+  repeats: number;
+}
 
-  /**
-   * Returns the summary of the last election that this server observed, as long as its winner is still the leader.
-   * Returns undefined if another member leads a later term, as can happen during a partition. `now` is in milliseconds.
-   */
-  follow(state: State, now: number): ElectionSummary | undefined {
+export interface ElectionSummary {
+  headline: string;
+  details: string;
+  /** What the winner reports, and what the server `self` has recorded. */
+  election: Election;
+  record: ElectionRecord;
+  self: string;
+  /** The leader before the winner, unless this server may have missed another one in between. */
+  previous: string | undefined;
+  /** Why the previous leader was replaced, if the record shows it. */
+  cause: "left" | "was cut off" | undefined;
+  /** The names of the servers that elected the winner, or "" if they are not all known. */
+  electors: string;
+}
+
+type ReadRecord = () => Promise<unknown>;
+
+/** Keeps the record of the last election. A summary exists only together with its record, so it can be replayed. */
+export class LastElection {
+  #record: ElectionRecord | undefined;
+
+  /** Returns the summary of the election that the current leader has won, if this server has witnessed it. */
+  async follow(state: State, read: ReadRecord): Promise<ElectionSummary | undefined> {
     const { election, members } = state;
-    if (!election || members.some(({ role, term }) => role === "leader" && term > election.term)) return undefined;
-    if (election.term !== this.#term) {
-      this.#term = election.term;
-      this.#since = now;
-      this.#cause = undefined;
-      this.#voters = [...new Set([...state.configuration.voters, ...state.configuration.outgoing])];
-      this.#members = [...new Set([election.previous, ...members.map(({ id }) => id)])].sort();
-      this.#names.clear();
-    }
-    for (const { id, name } of members) this.#names.set(id, name);
-    if (now - this.#since < causeWindow) this.#cause ??= causeOf(election, state);
-    if (state.leader !== election.leader) return undefined;
-    const name = (id: string) => this.#names.get(id) ?? nameOf(state, id);
-    const { term, leader, previous, handover, votes, durationMs } = election;
-    const fate = handover
-      ? `handed over leadership${this.#cause === "left" ? " and left" : ""}`
-      : (this.#cause ?? "lost its leadership");
-    return {
-      term,
-      election,
-      cause: this.#cause,
-      servers: this.#members.map((id) => ({ id, name: name(id) })),
-      headline:
-        leader === previous
-          ? `${name(leader)} was re-elected in term ${term}.`
-          : `The leader, ${name(previous)}, ${fate}. ${name(leader)} was elected in term ${term}.`,
-      details:
-        `Votes: ${formatList(votes.map(name))} (${shareOf(votes, this.#voters)}). ` +
-        (handover
-          ? `The handover took ${duration(durationMs)}.`
-          : `Failover took ${duration(durationMs)} from the old leader's last message, by the winner's clock.`),
-    };
+    if (!election || state.leader !== election.leader) return undefined;
+    // During a partition, a member on the other side can lead a later term.
+    if (members.some(({ role, term }) => role === "leader" && term > election.term)) return undefined;
+    if (this.#record?.term !== election.term) this.#record = await recordOf(election, read);
+    return this.#record?.term === election.term ? summarize(election, this.#record, state) : undefined;
   }
 }
 
-/**
- * Says how many of the voters elected the leader. It gives no numbers if they do not add up, which happens when this
- * server had another configuration than the winner.
- */
-function shareOf(votes: readonly string[], voters: readonly string[]): string {
-  const addsUp = votes.every((id) => voters.includes(id)) && 2 * votes.length > voters.length;
-  return addsUp ? `${votes.length} of ${voters.length}` : "a majority";
+export const lastElection = new LastElection();
+
+/** Returns a summary with the newest form of its record, to which the last replies may have been added since. */
+export async function refreshed(summary: ElectionSummary, read: ReadRecord): Promise<ElectionSummary> {
+  return { ...summary, record: (await recordOf(summary.election, read)) ?? summary.record };
 }
 
-function causeOf({ previous }: Election, { members }: State): ElectionSummary["cause"] {
-  const member = members.find(({ id }) => id === previous);
-  if (member?.reachable) return undefined;
-  return member?.blocked ? "was cut off" : "left";
+/** Resolves to undefined if the server has just stopped, or has seen another election. */
+async function recordOf({ term }: Election, read: ReadRecord): Promise<ElectionRecord | undefined> {
+  const record = (await read().catch(() => null)) as ElectionRecord | null;
+  return record?.term === term ? record : undefined;
+}
+
+function summarize(election: Election, record: ElectionRecord, state: State): ElectionSummary {
+  const { term, leader, handover, votes, durationMs } = election,
+    name = (id: string) => record.servers.find((server) => server.id === id)?.name ?? nameOf(state, id);
+  // The numbers do not add up if this server had another configuration than the winner, or lacks a voter's report.
+  const voters = record.servers.filter(({ voter }) => voter).map(({ id }) => id),
+    addsUp = votes.every((id) => voters.includes(id)) && 2 * votes.length > voters.length;
+  const electors = addsUp ? formatList(votes.map(name)) : "",
+    tally = addsUp ? `Votes: ${electors} (${votes.length} of ${voters.length}).` : "A majority voted for it.";
+  const elected = `${name(leader)} was elected in term ${term}.`,
+    facts = { election, record, self: state.id, electors };
+  if (!hasSeenTermBefore(record))
+    return { ...facts, previous: undefined, cause: undefined, headline: elected, details: tally };
+
+  const { previous } = election,
+    cause = causeOf(election, record, state.id);
+  // After a handover, the connection may close only when the record has ended.
+  const hasLeft = cause === "left" || state.members.some((member) => member.id === previous && isAway(member)),
+    fate = handover ? `handed over leadership${hasLeft ? " and left" : ""}` : (cause ?? "lost its leadership");
+  const headline =
+    leader === previous
+      ? `${name(leader)} was re-elected in term ${term}.`
+      : `The leader, ${name(previous)}, ${fate}. ${elected}`;
+  const details = `${tally} ${handover ? "The handover" : "Failover"} took ${duration(durationMs)}.`;
+  return { ...facts, previous, cause, headline, details };
+}
+
+/** Reports whether a record shows the leader or a campaign of the term before the winner's. */
+function hasSeenTermBefore({ term, events }: ElectionRecord): boolean {
+  const showsTerm = ({ type, lost }: ElectionEvent) => !lost && !type.includes("PreVote");
+  return events.some((event) => event.term === term - 1 && showsTerm(event));
+}
+
+/** In milliseconds: by how much two servers' measurements of one election may differ. */
+const clockSlack = 100;
+
+function causeOf(election: Election, { events, servers }: ElectionRecord, self: string): ElectionSummary["cause"] {
+  const { previous, leader, durationMs } = election;
+  if (previous === self) {
+    const wasCut = events.some(({ peer, lost }) => peer === leader && lost),
+      winnerWasAway = events.some(({ peer, kind }) => peer === leader && kind === "opened");
+    return wasCut && !winnerWasAway ? "was cut off" : undefined;
+  }
+  // A server that was cut off learns of the winner late, and the previous leader may have left only after the election.
+  const [first] = events,
+    electedAt = first?.peer === previous ? first.atMs + durationMs + clockSlack : -Infinity;
+  if (events.some(({ kind, peer, atMs }) => kind === "closed" && peer === previous && atMs <= electedAt)) return "left";
+  return servers.some(({ id, cut, connected }) => id === previous && cut && connected) ? "was cut off" : undefined;
 }

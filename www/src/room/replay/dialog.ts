@@ -2,22 +2,24 @@
 
 import type { RingServer } from "../../pictures/ring";
 import { momentOf, type Moment } from "../../pictures/timeline";
-import { standing } from "../../pictures/words";
 import { button, dialog, h, onKey, say, set, showOnce } from "../../ui/dom";
 import { formatThousands } from "../../ui/labels";
-import type { ElectionSummary } from "../election";
-import { replayOf, type ElectionRecord, type Replay } from "./record";
+import { refreshed, type ElectionSummary } from "../election";
+import { live } from "../live";
+import { labelsAt, replayOf, type Replay } from "./record";
 
-/** In milliseconds: how long a step is shown, and how long its messages move. */
+/** In milliseconds: how long a step is shown, at least and per character, and how long its messages move. */
 const stepTime = 4000,
+  characterTime = 50,
   travelTime = 1500;
 /** The share of its way after which a message stays, so that it can still be seen. A lost one stops halfway. */
 const lastPosition = 0.8,
   lostPosition = 0.5;
 
-/** Opens the replay of an election, which the server with the ID `self` has recorded. */
-export function showReplay(record: ElectionRecord, summary: ElectionSummary, self: string): void {
-  const player = new Player(replayOf(record, summary, self), summary.term, self);
+/** Opens the replay of an election. */
+export async function showReplay(summary: ElectionSummary): Promise<void> {
+  const replay = replayOf(await refreshed(summary, () => live.api!.electionRecord())),
+    player = new Player(replay, summary.election.term, summary.self);
   showOnce(player.element);
   player.start();
 }
@@ -89,7 +91,8 @@ class Player {
     this.#stopTimers();
     this.#index = index;
     if (isLast) this.#isPlaying = false;
-    if (this.#isPlaying) this.#timer = window.setTimeout(() => this.#show(index + 1), stepTime);
+    const readingTime = Math.max(stepTime, characterTime * step.sentence.length);
+    if (this.#isPlaying) this.#timer = window.setTimeout(() => this.#show(index + 1), readingTime);
     this.#rows.forEach((row, i) => set(row, "aria-current", i === index && "step"));
     this.#rows[index]!.scrollIntoView({ block: "nearest" });
     say(this.#caption, `${step.phase}. ${step.sentence}`);
@@ -118,16 +121,13 @@ class Player {
     draw();
   }
 
-  /** Returns the servers' labels. A server that has sent nothing yet has no role, because this tab does not know it. */
-  #labels({ servers }: Moment): RingServer[] {
-    const all = this.replay.timeline.servers,
-      name = (index: number) => all[index]!.name;
-    return all.map((server, i) => {
-      const now = servers[i]!,
-        isKnown = now.term > 0 || now.role !== "follower";
-      const roles = now.up ? (isKnown ? standing(now, i, name) : [""]) : ["gone"];
-      return { ...server, standing: roles, note: server.id === this.self ? "this tab" : "" };
-    });
+  #labels(moment: Moment): RingServer[] {
+    const labels = labelsAt(this.replay, moment);
+    return this.replay.timeline.servers.map((server, i) => ({
+      ...server,
+      standing: labels[i]!,
+      note: server.id === this.self ? "this tab" : "",
+    }));
   }
 
   #stopTimers(): void {

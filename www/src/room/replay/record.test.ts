@@ -1,105 +1,150 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { momentOf } from "../../pictures/timeline";
-import type { ElectionSummary } from "../election";
-import { replayOf, type ElectionEvent } from "./record";
+import type { ElectionEvent, ElectionSummary } from "../election";
+import { labelsAt, replayOf } from "./record";
+
+interface Options {
+  term?: number;
+  handover?: boolean;
+  servers?: string[];
+  votes?: string[];
+  /** The servers that are not connected at the end. */
+  absent?: string[];
+}
 
 /**
  * Returns the replay of an election in which Owl replaces Bear with Fox's vote. An event is "MS KIND PEER TYPE TERM",
- * and may end in "entry", "no" or "lost".
+ * and may end in "entry", "no", "lost" or "x" and a number of attempts.
  */
-function replay(self: string, lines: string[], change: Partial<ElectionSummary> = {}, handover = false) {
+function replay(self: string, lines: string[], options: Options = {}) {
+  const { term = 3, handover = false, servers = ["Bear", "Fox", "Owl"], votes = ["Owl", "Fox"] } = options,
+    { absent = ["Bear"] } = options;
   const events = lines.map((line) => {
-    const [at, kind, peer, type = "", term = 0, flag] = line.split(" ");
-    const flags = { entries: Number(flag === "entry"), rejected: flag === "no", lost: flag === "lost" };
-    return { atMs: 5000 + Number(at), kind, peer, type, term: Number(term), ...flags } as ElectionEvent;
+    const [at, kind, peer, type = "", term = 0, ...flags] = line.split(" "),
+      attempts = Number(flags.find((flag) => flag.startsWith("x"))?.slice(1) ?? 1);
+    return {
+      ...{ atMs: 5000 + Number(at), kind, peer, type, term: Number(term), repeats: attempts - 1 },
+      ...{ entries: Number(flags.includes("entry")), rejected: flags.includes("no"), lost: flags.includes("lost") },
+    } as ElectionEvent;
   });
-  const election = { term: 3, leader: "Owl", previous: "Bear", handover, votes: ["Owl", "Fox"], durationMs: 0 },
-    servers = ["Bear", "Fox", "Owl"].map((id) => ({ id, name: id }));
-  const result = replayOf({ term: 3, events, omitted: 0 }, { election, servers, ...change } as ElectionSummary, self);
-  const drawn = result.timeline.events.filter(({ kind }) => kind === "sent").length;
-  assert.equal(drawn, events.filter(({ kind }) => kind !== "closed").length, "each recorded message, and no other");
-  return { ...result, lines: result.steps.map(({ at, sentence }) => `${at} ${sentence}`) };
+  const result = replayOf({
+    self,
+    previous: "Bear",
+    election: { term, leader: "Owl", previous: "Bear", handover, votes, durationMs: 0 },
+    electors: votes.join(" and "),
+    record: {
+      ...{ term, events, omitted: 0 },
+      servers: servers.map((id) => ({ id, name: id, voter: true, connected: !absent.includes(id), cut: false })),
+    },
+  } as ElectionSummary);
+  return {
+    ...result,
+    lines: result.steps.map(({ at, sentence }) => `${at} ${sentence}`),
+    pictures: result.steps.map(({ place }) => labelsAt(result, momentOf(result.timeline, place)).map(([l]) => l)),
+  };
 }
 
-test("a voter's replay has each step with its time", () => {
-  const { lines, timeline, steps, source } = replay("Fox", [
-    "0 received Bear AppendEntries 2",
+/** Returns Fox's events of Owl's winning campaign. */
+function campaign(at: number, term = 3): string[] {
+  return [
+    `${at} received Owl RequestPreVote ${term}`,
+    `${at + 1} sent Owl RequestPreVoteReply ${term}`,
+    `${at + 4} received Owl RequestVote ${term}`,
+    `${at + 6} sent Owl RequestVoteReply ${term}`,
+    `${at + 8} received Owl AppendEntries ${term} entry`,
+    `${at + 10} sent Owl AppendEntriesReply ${term}`,
+  ];
+}
+
+const heartbeat = "0 received Bear AppendEntries 2";
+
+test("a voter's replay of a clean election has each message as a step", () => {
+  const { lines, pictures, source } = replay("Owl", [
+    heartbeat,
     "80 closed Bear",
-    "91 received Owl RequestPreVote 3",
-    "92 sent Owl RequestPreVoteReply 3",
-    "95 received Owl RequestVote 3",
-    "97 sent Owl RequestVoteReply 3",
-    "99 received Owl AppendEntries 3 entry",
-    "101 sent Owl AppendEntriesReply 3",
+    "90 sent Bear RequestPreVote 3 lost",
+    "90 sent Fox RequestPreVote 3",
+    "92 received Fox RequestPreVoteReply 3",
+    "95 sent Bear RequestVote 3 lost",
+    "95 sent Fox RequestVote 3",
+    "97 received Fox RequestVoteReply 3",
+    "99 sent Bear AppendEntries 3 entry lost",
+    "99 sent Fox AppendEntries 3 entry",
+    "101 received Fox AppendEntriesReply 3",
   ]);
-  assert.deepEqual(lines, [
-    "0 As the leader of term 2, Bear sends a heartbeat to Fox.",
-    "80 The connection to Bear closes, so Fox knows that its leader is gone.",
-    "91 Owl asks Fox whether it would vote for Owl in term 3. This only tests its chances, and binds nobody.",
+  assert.deepEqual(lines.slice(2), [
+    "90 Owl asks Fox whether it would vote for Owl in term 3. This only tests its chances, and binds nobody.",
     "92 Fox would vote for Owl.",
     "95 Owl asks Fox for its vote in term 3, and votes for itself.",
     "97 Fox grants its vote to Owl.",
     "99 Elected by the votes of Owl and Fox, Owl sends an entry to Fox.",
     "101 Fox acknowledges Owl's entries.",
   ]);
-  assert.equal(momentOf(timeline, steps[0]!.place).servers[2]!.term, 0, "Owl's term is unknown until it sends");
+  assert.deepEqual(pictures[0], ["leader", "", "follower"], "Fox's role is unknown until it sends");
+  assert.deepEqual(pictures.at(-1), ["away", "follower", "leader"]);
   assert.match(source, /Messages between other servers are missing/);
 });
 
-test("a candidate's request to the closed leader is drawn as lost, and is not in the sentence", () => {
-  const { lines, steps } = replay("Owl", [
-    "0 received Bear AppendEntries 2",
-    "80 closed Bear",
-    "90 sent Bear RequestPreVote 3",
-    "90 sent Fox RequestPreVote 3",
-    "92 received Fox RequestPreVoteReply 2 no",
-  ]);
-  assert.deepEqual(lines.slice(2), [
-    "90 Owl asks Fox whether it would vote for Owl in term 3. This only tests its chances, and binds nobody.",
-    "92 Fox would not vote for Owl. That usually means that it still trusts a leader, or has a newer log or term.",
-  ]);
-  assert.equal(steps[2]!.lost.length, 1);
+test("the replay says why a server campaigned first", () => {
+  const second = (self: string, events: string[], options?: Options) =>
+    replay(self, [heartbeat, ...events], options).lines[1]!;
+  const closed = "80 closed Bear",
+    running = { absent: [] };
+  assert.match(second("Fox", [closed, "90 sent Owl RequestPreVote 3"]), /order of their IDs. Fox has the lowest/);
+  assert.match(second("Fox", [closed, ...campaign(140)]), /No request of a lower ID arrives here before Owl's turn/);
+  assert.match(second("Fox", campaign(400), running), /hears no more from Bear.*random.*Owl's expires first/);
+  assert.match(second("Owl", ["4 sent Fox RequestVote 3"], { handover: true }), /Bear has asked Owl to take over/);
+  assert.match(second("Owl", ["4 received Bear TimeoutNow 2"], { handover: true }), /Bear sends TimeoutNow to Owl/);
 });
 
-test("the replay says why a term had no winner", () => {
-  const { lines } = replay("Fox", [
-    "0 closed Bear",
-    "10 sent Owl RequestVote 1",
-    "11 received Owl RequestVote 1",
-    "12 sent Owl RequestVoteReply 1 no",
-    "200 sent Owl RequestVote 2",
-    "210 received Owl RequestVoteReply 2 no",
-    "400 received Owl RequestVote 3",
+test("retries are one step that says how often and why, and the picture follows who is running", () => {
+  const retry = (at: number, times = 1) =>
+    ["Bear", "Owl"].map((peer) => `${at} sent ${peer} RequestPreVote 3 lost x${times}`);
+  const events = [heartbeat, "80 closed Bear", ...retry(90, 41), ...retry(29_000), ...retry(29_500)],
+    { lines, pictures } = replay("Fox", [...events, "30000 opened Owl", ...campaign(30_400)]);
+  assert.equal(lines.length, 10);
+  assert.deepEqual(lines.slice(2, 4), [
+    "90 Fox asks 43 times whether it could win, and gets no majority. Counting itself, Fox reaches 1 of 3 voters, " +
+      "and needs 2.",
+    "30000 Owl connects.",
   ]);
-  const next = "After a random timeout, a server tries again in a higher term.";
-  assert.deepEqual(lines.slice(3), [
-    "12 Fox refuses its vote to Owl, because it has voted for itself in this term.",
-    `200 Fox and Owl were rivals in term 1. ${next}`,
-    "200 Fox asks Owl for its vote in term 2, and votes for itself.",
-    "210 Owl refuses its vote to Fox.",
-    `400 Fox has not appeared as the leader of term 2. ${next}`,
-    "400 Owl asks Fox for its vote in term 3, and votes for itself.",
-  ]);
+  assert.deepEqual(pictures[0], ["leader", "follower", "away"]);
+  assert.deepEqual(pictures[2], ["away", "pre-candidate", "away"]);
+  assert.deepEqual(pictures.at(-1), ["away", "follower", "leader"]);
 });
 
-test("the replay names a timeout only if this server's own timeout began the election", () => {
-  const start = "0 received Bear AppendEntries 2",
-    second = (self: string, event: string, handover = false) => replay(self, [start, event], {}, handover).lines[1]!;
-  assert.match(second("Owl", "400 sent Fox RequestPreVote 3"), /Owl has not heard from Bear again.*timeout expires/);
-  assert.match(second("Fox", "400 received Owl RequestPreVote 3"), /Owl has given up on Bear first/);
-  assert.match(second("Owl", "4 sent Fox RequestVote 3", true), /Bear asks Owl to take over/);
-  assert.match(second("Owl", "4 received Bear TimeoutNow 2", true), /Bear sends TimeoutNow to Owl/);
+test("a term without a winner is one step, and so are many", () => {
+  const split = (term: number, at: number) => [
+    `${at} sent Owl RequestVote ${term}`,
+    `${at + 1} received Owl RequestVote ${term}`,
+    `${at + 2} sent Owl RequestVoteReply ${term} no`,
+    `${at + 3} received Owl RequestVoteReply ${term} no`,
+  ];
+  const start = [heartbeat, "80 closed Bear"],
+    once = replay("Fox", [...start, ...split(3, 90), ...campaign(400, 4)], { term: 4 }).lines;
+  assert.equal(once.length, 9);
+  assert.match(once[2]!, /^90 Fox and Owl campaign in term 3, and this tab hears of no winner. The vote is split/);
+  const splits = [3, 4, 5, 6, 7].flatMap((term) => split(term, 100 * term)),
+    often = replay("Fox", [...start, ...splits, ...campaign(900, 8)], { term: 8 }).lines;
+  assert.equal(often.length, 9);
+  assert.match(often[2]!, /again and again, from term 3 to 7/);
 });
 
-test("a server that was cut off says that it has missed the vote", () => {
+test("the last picture has the winner's voters as followers, and no candidate", () => {
+  const events = [heartbeat, "80 closed Bear", "90 received Elk RequestVote 3", ...campaign(150, 4)],
+    options = { term: 4, servers: ["Bear", "Cat", "Elk", "Fox", "Owl"], votes: ["Owl", "Fox", "Elk"] };
+  assert.deepEqual(replay("Fox", events, options).pictures.at(-1), ["away", "", "voted for Owl", "follower", "leader"]);
+});
+
+test("a server that was cut off says that it has missed the vote, and names the leader that it knew", () => {
   const events = [
-    "0 sent Fox AppendEntries 2",
-    "900 sent Fox RequestPreVote 3 lost",
-    "900 sent Owl RequestPreVote 3 lost",
+    "0 received Cat AppendEntries 1",
+    "900 sent Bear RequestPreVote 2 lost",
+    "900 sent Owl RequestPreVote 2 lost",
     "5000 received Owl AppendEntries 3",
   ];
-  const { lines, source } = replay("Bear", events);
-  assert.match(lines[2]!, /Bear asks Fox and Owl whether they would vote.*does not arrive/);
+  const { lines, source } = replay("Fox", events, { servers: ["Bear", "Cat", "Fox", "Owl"], absent: [] });
+  assert.equal(lines[0], "0 As the leader of term 1, Cat sends a heartbeat to Fox.");
   assert.match(source, /took no part in the vote/);
 });

@@ -1,28 +1,12 @@
 // Turns this server's record of an election into the steps of a replay. Every message in a step is one that this
 // server sent or received, and another server's state is drawn only as far as its messages reveal it.
 
-import type { MessageSent, ServerChange, Timeline, TimelineEvent } from "../../pictures/timeline";
-import { sending } from "../../pictures/words";
-import { count, formatList } from "../../ui/labels";
-import type { ElectionSummary } from "../election";
-
-/** view.ElectionRecord in wasm/tab/view/election.go. */
-export interface ElectionRecord {
-  term: number;
-  events: ElectionEvent[];
-  omitted: number;
-}
-
-export interface ElectionEvent {
-  atMs: number;
-  kind: "sent" | "received" | "closed";
-  type: string;
-  peer: string;
-  term: number;
-  rejected: boolean;
-  entries: number;
-  lost: boolean;
-}
+import type { MessageSent, Moment, ServerChange, Timeline, TimelineEvent } from "../../pictures/timeline";
+import { sending, standing } from "../../pictures/words";
+import { count } from "../../ui/labels";
+import type { ElectionEvent, ElectionSummary } from "../election";
+import { isReply, isRequest, oldLeaderOf, partsOf, requesterOf, type Part } from "./parts";
+import { Reasons } from "./reasons";
 
 export interface ReplayStep {
   /** Milliseconds since the first step. */
@@ -42,223 +26,235 @@ export interface Replay {
   source: string;
 }
 
-/** Returns the replay of an election, as the server with the ID `self` has recorded it. */
-export function replayOf(record: ElectionRecord, summary: ElectionSummary, self: string): Replay {
-  const builder = new ReplayBuilder(record, summary, self);
-  for (const group of groupsOf(record.events)) builder.add(group);
-  return { timeline: builder.timeline, steps: builder.steps, source: sourceOf(record, summary, builder.name(self)) };
+export function replayOf(summary: ElectionSummary): Replay {
+  const builder = new ReplayBuilder(summary);
+  return { timeline: builder.timeline, steps: builder.steps, source: sourceOf(summary) };
 }
 
-/** Groups consecutive events that are the same request to several servers, or the same reply from several. */
-function groupsOf(events: readonly ElectionEvent[]): ElectionEvent[][] {
-  const groups: ElectionEvent[][] = [];
-  for (const event of events) {
-    const group = groups.at(-1);
-    if (group && belongsTo(group, event)) group.push(event);
-    else groups.push([event]);
-  }
-  return groups;
+/** Returns the label of each server at a moment, with its shorter alternatives. It is empty if the role is unknown. */
+export function labelsAt({ timeline }: Replay, { servers }: Moment): string[][] {
+  return servers.map((server, i) => {
+    if (!server.up) return ["away"];
+    const isKnown = server.term > 0 || server.role !== "follower";
+    return isKnown ? standing(server, i, (index) => timeline.servers[index]!.name) : [server.cut ? "cut off" : ""];
+  });
 }
 
-function belongsTo(group: readonly ElectionEvent[], event: ElectionEvent): boolean {
-  const first = group[0]!,
-    isAlike = (["kind", "type", "term", "rejected"] as const).every((field) => first[field] === event[field]),
-    isOwnRequestOrItsReply = (event.kind === "sent") !== isReply(event);
-  return isAlike && isOwnRequestOrItsReply && group.every(({ peer }) => peer !== event.peer);
-}
-
-function isReply({ type }: ElectionEvent): boolean {
-  return type.endsWith("Reply");
-}
-
-function sourceOf({ events, omitted }: ElectionRecord, { election }: ElectionSummary, name: string): string {
-  const tookPart = events.some(({ type, term, lost }) => type === "RequestVote" && term === election.term && !lost);
+function sourceOf(summary: ElectionSummary): string {
+  const { servers, omitted } = summary.record,
+    { name } = servers.find(({ id }) => id === summary.self)!;
   return [
     `These are the real messages that this tab, ${name}, sent and received, timed by its own clock.`,
-    tookPart
+    voteOf(summary)
       ? "Messages between other servers are missing."
       : "It took no part in the vote, so those messages are missing. The winner reports who voted.",
     omitted > 0 ? `${count(omitted, "message")} of earlier attempts are left out.` : "",
   ].join(" ");
 }
 
+/** Returns the winner's request for votes, if this server has sent or received it. */
+function voteOf({ record, election, self }: ElectionSummary): ElectionEvent | undefined {
+  return record.events.find((event) => {
+    const isOfWinner = event.term === election.term && requesterOf(event, self) === election.leader;
+    return event.type === "RequestVote" && isOfWinner && !event.lost;
+  });
+}
+
+/** In milliseconds: how long after a message the role that it has shown is still drawn. */
+const roleLifetime = 100;
+/** The largest room in which all servers connect to each other: smallRoom in wasm/tab/hubs.go. */
+const largestFullMesh = 12;
+const unknownRole: ServerChange = { role: "follower", term: 0, votedFor: null, leader: null, votes: [] };
+
 class ReplayBuilder {
   readonly timeline: Timeline;
   readonly steps: ReplayStep[] = [];
-  #start: number;
+  #reasons: Reasons;
+  #parts: Part[];
+  #self: string;
   #now = 0;
   #messages = 0;
   #inFlight: number[] = [];
-  /** True once a step has said how the loss of the leader was noticed. */
-  #isNoticed = false;
-  /** The servers that are known to be gone, so that messages to them cannot arrive. */
-  #gone = new Set<string>();
-  /** The votes for this server in its latest campaign. */
-  #votes: number[] = [];
-  /** The latest term with a vote, and the servers that are known to have been candidates in it. */
-  #campaign = { term: 0, candidates: new Set<string>(), isOver: true };
+  /** The time until which each server's role is drawn. */
+  #knownUntil = new Map<string, number>();
+  /** The servers that are known to have voted for the winner. */
+  #votes: string[];
 
-  constructor(
-    record: ElectionRecord,
-    readonly summary: ElectionSummary,
-    readonly self: string,
-  ) {
-    const strangers = new Set(record.events.map(({ peer }) => peer));
-    for (const { id } of summary.servers) strangers.delete(id);
-    const servers = [...summary.servers, ...[...strangers].map((id) => ({ id, name: id.slice(0, 8) }))];
-    this.timeline = { servers, events: [], end: 0 };
-    this.#start = record.events[0]?.atMs ?? 0;
-  }
-
-  name(id: string): string {
-    return this.timeline.servers[this.#index(id)]?.name ?? id.slice(0, 8);
-  }
-
-  add(group: readonly ElectionEvent[]): void {
-    const first = group[0]!,
-      { election } = this.summary;
-    this.timeline.end = this.#now = Math.max(this.#now, first.atMs - this.#start);
-    if (first.kind === "closed") return this.#addClosed(first.peer);
-    const isReplication = /^(AppendEntries|InstallSnapshot)/.test(first.type);
-    if (isReplication && first.term < election.term) return this.#addLastHeartbeat(group);
-    if (!this.#isNoticed) this.#addNotice(first);
-    if (isReplication) this.#addFirstEntry(group);
-    else this.#addCampaign(group);
-  }
-
-  #addLastHeartbeat(group: readonly ElectionEvent[]): void {
-    const { previous } = this.summary.election,
-      { term, peer } = group[0]!,
-      leader = this.#index(previous);
-    for (const id of [this.self, peer])
-      this.#change(id, { term, leader, role: id === previous ? "leader" : "follower" });
-    this.#step("Last heartbeat", group, (sent) => `As the leader of term ${term}, ${sent}.`);
-  }
-
-  #addClosed(peer: string): void {
-    const closes = `The connection to ${this.name(peer)} closes`;
-    this.#gone.add(peer);
-    this.#change(peer, { up: false });
-    if (this.#isNoticed || this.summary.election.handover)
-      return this.#step("Connection closed", [], () => `${closes}.`);
-    this.#isNoticed = true;
-    this.#change(this.self, { leader: null });
-    this.#step("The loss is noticed", [], () => `${closes}, so ${this.name(this.self)} knows that its leader is gone.`);
-  }
-
-  /** Adds the step that explains an election which no closed connection has explained. */
-  #addNotice({ kind, type, peer }: ElectionEvent): void {
-    const { election, cause } = this.summary,
-      [previous, me] = [this.name(election.previous), this.name(this.self)];
-    this.#isNoticed = true;
-    if (cause === "was cut off") this.#change(election.previous, { cut: true });
-    if (election.handover) {
-      const sentence = `${previous} asks ${this.name(election.leader)} to take over, so nobody waits for a timeout.`;
-      if (type !== "TimeoutNow") this.#step("Handover", [], () => sentence);
-      return;
+  constructor(readonly summary: ElectionSummary) {
+    this.timeline = { servers: summary.record.servers.map(({ id, name }) => ({ id, name })), events: [], end: 0 };
+    this.#reasons = new Reasons(summary);
+    this.#parts = partsOf(summary);
+    this.#self = summary.self;
+    this.#votes = [summary.election.leader];
+    const firstCampaign = this.#parts.find(({ events }) => events.some(isRequest));
+    for (const part of this.#parts) {
+      this.#moveTo(part.kind === "connections" ? part.events.at(-1)! : part.events[0]!);
+      if (part === firstCampaign) this.#addCause(part.events.find(isRequest)!);
+      this.#add(part);
     }
-    if (!/^Request(Pre)?Vote$/.test(type)) return; // this server has seen nothing of how it began
-    const sentence =
-      kind === "received"
-        ? `${this.name(peer)} has given up on ${previous} first, as its request shows.`
-        : election.previous === this.self
-          ? `${me} no longer leads, and its election timeout expires.`
-          : `${me} has not heard from ${previous} again, and its election timeout expires.`;
-    this.#step("The loss is noticed", [], () => sentence);
   }
 
-  #addCampaign(group: readonly ElectionEvent[]): void {
-    const { kind, type, term, peer, rejected } = group[0]!,
-      sender = kind === "sent" ? this.self : peer;
-    if (type === "TimeoutNow")
-      return this.#step("Handover", group, (sent) => `${sent}, which asks it to start an election at once.`);
-    if (!isReply(group[0]!) && term > this.#campaign.term) this.#endCampaign();
-    if (type === "RequestPreVote") this.#change(sender, { role: "precandidate", leader: null });
-    if (type === "RequestVote") {
-      if (term > this.#campaign.term) this.#campaign = { term, candidates: new Set(), isOver: false };
-      if (term === this.#campaign.term) this.#campaign.candidates.add(sender);
-      this.#votes = [this.#index(sender)];
-      this.#change(sender, { role: "candidate", term, leader: null, votedFor: this.#votes[0]!, votes: this.#votes });
+  /** Advances to the time of an event, draws who is absent then, and forgets the roles that may have changed. */
+  #moveTo(event: ElectionEvent): void {
+    const { events, servers } = this.summary.record,
+      absent = this.#reasons.absentAt(event);
+    this.timeline.end = this.#now = Math.max(this.#now, event.atMs - events[0]!.atMs);
+    // In a large room, learners are not connected to each other, so one does not know whether another is away.
+    const isVoter = servers.some(({ id, voter }) => id === this.#self && voter),
+      knowsAll = isVoter || servers.length <= largestFullMesh;
+    for (const { id, voter } of servers) {
+      const isAway = absent.includes(id) && (voter || knowsAll),
+        isOutdated = isAway || (this.#knownUntil.get(id) ?? 0) < this.#now;
+      this.#change(id, { up: !isAway, ...(isOutdated && unknownRole) });
     }
-    if (type === "RequestVoteReply" && !rejected) {
-      const candidate = kind === "sent" ? peer : this.self,
-        voters = kind === "sent" ? [this.self] : group.map(({ peer }) => peer);
-      for (const id of voters)
-        this.#change(id, { role: "follower", term, leader: null, votedFor: this.#index(candidate) });
-      this.#votes = [...new Set([this.#index(candidate), ...this.#votes, ...voters.map((id) => this.#index(id))])];
-      this.#change(candidate, { votes: this.#votes });
+  }
+
+  #add(part: Part): void {
+    const reasons = this.#reasons;
+    switch (part.kind) {
+      case "heartbeat":
+        return this.#addLastHeartbeat(part.events);
+      case "loss":
+        return this.#addLoss(part.events[0]!);
+      case "connections":
+        return this.#step("Connections", [], () => reasons.connections(part));
+      case "handover":
+        return this.#step("Handover", firstRound(part.events), (sent) => `${sent}, which asks it to campaign at once.`);
+      case "retries":
+        return this.#addFolded("Failed pre-vote", part.events.filter(isRequest), reasons.retries(part));
+      case "failed":
+        return this.#addFolded("No winner", part.events.filter(isVoteRequest), reasons.failed(part));
+      case "rival":
+        return this.#addFolded("Rival", part.events.filter(isVoteRequest), reasons.rival(part));
+      case "winner":
+        if (part.events[0]!.type.includes("Vote")) return this.#addCampaign(firstRound(part.events));
+        return this.#addFirstEntry(part.events);
     }
-    const remark = this.#remarkOn(group, sender);
-    this.#step(type.includes("PreVote") ? "Pre-vote" : "Vote", group, (sent) => `${sent}${remark}.`);
   }
 
-  /** Returns what follows the sentence about a message of a campaign, without the final period. */
-  #remarkOn(group: readonly ElectionEvent[], sender: string): string {
-    const { type, term, rejected } = group[0]!;
-    if (type === "RequestVote") return ", and votes for itself";
-    if (type === "RequestPreVote" && !this.steps.some(({ phase }) => phase === "Pre-vote"))
-      return ". This only tests its chances, and binds nobody";
-    if (type === "RequestPreVoteReply" && rejected)
-      return ". That usually means that it still trusts a leader, or has a newer log or term";
-    const isRival = term === this.#campaign.term && this.#campaign.candidates.has(sender) && group.length === 1;
-    return type === "RequestVoteReply" && rejected && isRival ? ", because it has voted for itself in this term" : "";
+  #addLastHeartbeat(events: readonly ElectionEvent[]): void {
+    const { term, kind } = events[0]!,
+      oldLeader = requesterOf(events[0]!, this.#self),
+      leader = this.#index(oldLeader);
+    this.#reveal(oldLeader, { term, leader, role: "leader" });
+    // A follower stays one until its next message of a campaign.
+    if (kind === "received") this.#reveal(this.#self, { term, leader, role: "follower" }, Infinity);
+    this.#step("Last heartbeat", events, (sent) => `As the leader of term ${term}, ${sent}.`);
   }
 
-  /** Adds the step that explains why another term begins, if a term has had candidates. */
-  #endCampaign(): void {
-    const { term, candidates, isOver } = this.#campaign;
-    if (isOver) return;
-    this.#campaign.isOver = true;
-    const names = formatList([...candidates].map((id) => this.name(id))),
-      next = "After a random timeout, a server tries again in a higher term.";
-    if (candidates.size > 1) this.#step("Split vote", [], () => `${names} were rivals in term ${term}. ${next}`);
-    else this.#step("No winner", [], () => `${names} has not appeared as the leader of term ${term}. ${next}`);
+  #addLoss(loss: ElectionEvent): void {
+    const reasons = this.#reasons,
+      closes = `The connection to ${reasons.name(loss.peer)} closes`,
+      hasCampaigns = this.#parts.some(({ events }) => events.some(isRequest));
+    const isCause = reasons.hasStartedCampaign(loss);
+    if (!isCause && hasCampaigns) return this.#step("Connections", [], () => `${closes}.`);
+    const noticed = `${closes}, so ${reasons.name(this.#self)} knows that its leader is gone.`;
+    this.#change(this.#self, { leader: null });
+    this.#step("The loss is noticed", [], () => (isCause ? `${noticed} ${reasons.firstInTurn(loss)}` : noticed));
   }
 
-  #addFirstEntry(group: readonly ElectionEvent[]): void {
-    const { leader, term, votes } = this.summary.election,
-      first = group[0]!,
-      now = { term, leader: this.#index(leader), cut: false };
-    if (isReply(first)) {
-      const followers = first.kind === "sent" ? [this.self] : group.map(({ peer }) => peer);
-      for (const id of followers) this.#change(id, { ...now, role: "follower" });
-      return this.#step("First entry", group, (sent) => `${sent}.`);
+  /** Adds the step that explains the first campaign, unless a closed connection or a TimeoutNow does. */
+  #addCause(request: ElectionEvent): void {
+    const { election, cause, record } = this.summary,
+      reasons = this.#reasons;
+    const loss = this.#parts.find(({ kind }) => kind === "loss")?.events[0];
+    if (this.#parts.some(({ kind }) => kind === "handover") || (loss && reasons.hasStartedCampaign(loss))) return;
+    const isSameLeader = oldLeaderOf(record.events, this.#self) === this.summary.previous;
+    if (election.handover && isSameLeader) {
+      const asks = `${reasons.name(election.previous)} has asked ${reasons.name(election.leader)} to take over`;
+      return this.#step("Handover", [], () => `${asks}, so nobody waits for a timeout.`);
     }
-    const isNews = !this.steps.some(({ phase }) => phase === "New leader"),
-      voters = formatList(votes.map((id) => this.name(id)));
-    this.#change(leader, { ...now, role: "leader" });
-    if (isNews) this.#step("New leader", group, (sent) => `Elected by the votes of ${voters}, ${sent}.`);
-    else this.#step("First entry", group, (sent) => `${sent}.`);
+    if (cause === "was cut off" && isSameLeader) this.#change(election.previous, { cut: true });
+    this.#step("The loss is noticed", [], () => reasons.firstToTimeOut(request));
+  }
+
+  /** Adds a step for many messages. It draws the first requests, and the sentence tells of all. */
+  #addFolded(phase: string, requests: readonly ElectionEvent[], sentence: string): void {
+    const drawn = firstRound(requests);
+    this.#reveal(this.#self, unknownRole);
+    this.#revealCandidate(drawn[0]!, roleLifetime);
+    this.#step(phase, drawn, () => sentence);
+  }
+
+  #revealCandidate(request: ElectionEvent, lifetime: number): void {
+    const id = requesterOf(request, this.#self),
+      index = this.#index(id);
+    const role: ServerChange = isVoteRequest(request)
+      ? { role: "candidate", term: request.term, votedFor: index, votes: [index] }
+      : { role: "precandidate", term: request.term - 1 };
+    this.#reveal(id, { ...unknownRole, ...role }, lifetime);
+  }
+
+  #addCampaign(events: readonly ElectionEvent[]): void {
+    const { leader, term } = this.summary.election,
+      first = events[0]!,
+      phase = first.type.includes("PreVote") ? "Pre-vote" : "Vote";
+    if (isRequest(first)) this.#revealCandidate(first, this.#untilElected());
+    else if (phase === "Vote" && first.rejected && first.kind === "sent") this.#reveal(this.#self, unknownRole);
+    else if (phase === "Vote" && !first.rejected) {
+      const voters = this.#sendersOf(events),
+        vote: ServerChange = { role: "follower", term, leader: null, votedFor: this.#index(leader) };
+      for (const id of voters) this.#reveal(id, vote, this.#untilElected());
+      this.#votes.push(...voters);
+      this.#change(leader, { votes: this.#votes.map((id) => this.#index(id)) });
+    }
+    this.#step(phase, events, (sent) => `${sent}${remarkOn(first)}.`);
+  }
+
+  /** Returns how long the roles in the winning campaign last: to its end, unless other campaigns of this tab follow. */
+  #untilElected(): number {
+    const { events } = this.summary.record,
+      later = events.slice(events.indexOf(voteOf(this.summary)!));
+    const isInterrupted = later.some(({ type, kind }) => type === "RequestPreVote" && kind === "sent");
+    return isInterrupted ? roleLifetime : Infinity;
+  }
+
+  #addFirstEntry(events: readonly ElectionEvent[]): void {
+    const { election, electors } = this.summary,
+      now = { term: election.term, leader: this.#index(election.leader), cut: false };
+    if (isReply(events[0]!)) {
+      for (const id of this.#sendersOf(events)) this.#reveal(id, { ...now, role: "follower" }, Infinity);
+      return this.#step("First entry", events, (sent) => `${sent}.`);
+    }
+    // A tab that has missed the vote can learn of it much later, when the voters may have other roles.
+    const voters = voteOf(this.summary) && this.#untilElected() === Infinity ? election.votes : [];
+    for (const { id } of this.timeline.servers) {
+      const isFollower = voters.includes(id) && !this.#votes.includes(id);
+      if (isFollower) this.#reveal(id, { ...unknownRole, term: election.term, votedFor: now.leader }, Infinity);
+      else if (!voters.includes(id)) this.#reveal(id, unknownRole);
+    }
+    this.#reveal(election.leader, { ...now, role: "leader" }, Infinity);
+    const elected = electors ? `Elected by the votes of ${electors}` : "Elected by a majority";
+    this.#step("New leader", events, (sent) => `${elected}, ${sent}.`);
+  }
+
+  #sendersOf(events: readonly ElectionEvent[]): string[] {
+    return events.map(({ kind, peer }) => (kind === "sent" ? this.#self : peer));
   }
 
   /** Adds a step with the given messages. `describe` gets the lessons' sentence about them. */
-  #step(phase: string, group: readonly ElectionEvent[], describe: (sent: string) => string): void {
+  #step(phase: string, events: readonly ElectionEvent[], describe: (sent: string) => string): void {
     for (const message of this.#inFlight) this.#push({ at: this.#now, kind: "received", message });
-    const messages = group.map((event) => this.#message(event)),
-      lost = messages.filter((_, i) => this.#isLost(group[i]!));
+    const messages = events.map((event) => this.#message(event)),
+      lost = messages.filter((_, i) => events[i]!.lost);
     for (const message of messages) this.#push({ at: this.#now, kind: "sent", ...message });
     this.#inFlight = messages.map(({ message }) => message);
     // The sentence names the servers that were reached. The picture shows the lost messages too.
-    const named = lost.length < messages.length ? messages.filter((message) => !lost.includes(message)) : messages,
-      names = (end: "from" | "to") => [...new Set(named.map((message) => this.timeline.servers[message[end]]!.name))];
-    const sent = named[0] ? sending(named[0], names("from"), names("to")) : "",
-      isInVain = messages.length > 0 && lost.length === messages.length;
+    const isInVain = messages.length > 0 && lost.length === messages.length,
+      named = isInVain ? messages : messages.filter((message) => !lost.includes(message));
+    const names = (end: "from" | "to") => [...new Set(named.map((m) => this.timeline.servers[m[end]]!.name))],
+      sent = named[0] ? sending(named[0], names("from"), names("to")) : "";
     this.steps.push({
       at: this.#now,
       phase,
-      sentence: isInVain ? `${sent}, but that does not arrive.` : describe(sent),
+      sentence: describe(isInVain ? `${sent} in vain` : sent),
       place: this.timeline.events.length,
       lost: lost.map(({ message }) => message),
     });
   }
 
-  #isLost({ kind, lost, peer }: ElectionEvent): boolean {
-    if (kind === "received") this.#gone.delete(peer);
-    return lost || this.#gone.has(peer);
-  }
-
   #message(event: ElectionEvent): MessageSent {
-    const [me, peer] = [this.#index(this.self), this.#index(event.peer)];
+    const [me, peer] = [this.#index(this.#self), this.#index(event.peer)];
     return {
       message: ++this.#messages,
       from: event.kind === "sent" ? me : peer,
@@ -272,6 +268,12 @@ class ReplayBuilder {
     };
   }
 
+  /** Draws the role that a message has shown, for a number of milliseconds. */
+  #reveal(id: string, role: ServerChange, lifetime = roleLifetime): void {
+    this.#knownUntil.set(id, this.#now + lifetime);
+    this.#change(id, role);
+  }
+
   #change(id: string, change: ServerChange): void {
     this.#push({ at: this.#now, kind: "server", server: this.#index(id), ...change });
   }
@@ -283,4 +285,26 @@ class ReplayBuilder {
   #index(id: string): number {
     return this.timeline.servers.findIndex((server) => server.id === id);
   }
+}
+
+function isVoteRequest({ type }: ElectionEvent): boolean {
+  return type === "RequestVote";
+}
+
+/** Returns the first message, and those after it that are the same for another server. */
+function firstRound(events: readonly ElectionEvent[]): ElectionEvent[] {
+  const { kind, term, type } = events[0]!,
+    isOwnRequestOrItsReply = (kind === "sent") !== isReply(events[0]!);
+  if (!isOwnRequestOrItsReply) return [events[0]!];
+  const alike = events.filter((event) => event.kind === kind && event.term === term && event.type === type);
+  return alike.filter((event) => alike.find(({ peer }) => peer === event.peer) === event);
+}
+
+/** Returns what follows the sentence about a message of the winning campaign, without the final period. */
+function remarkOn({ type, rejected }: ElectionEvent): string {
+  if (type === "RequestVote") return ", and votes for itself";
+  if (type === "RequestPreVote") return ". This only tests its chances, and binds nobody";
+  if (type === "RequestPreVoteReply" && rejected)
+    return ". That usually means that it still trusts a leader, or has a newer log or term";
+  return "";
 }

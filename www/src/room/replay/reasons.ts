@@ -1,0 +1,144 @@
+// The sentences of a replay that explain: why a server campaigned first, and why an attempt failed. They state only
+// what the record shows.
+
+import { formatList } from "../../ui/labels";
+import type { ElectionEvent, ElectionSummary } from "../election";
+import { isRequest, oldLeaderOf, requesterOf, type Part } from "./parts";
+
+/** In milliseconds: how much later than another server this one may notice that a connection has closed. */
+const noticeDelay = 200;
+
+export class Reasons {
+  readonly #events: readonly ElectionEvent[];
+
+  constructor(readonly summary: ElectionSummary) {
+    this.#events = summary.record.events;
+  }
+
+  name(id: string): string {
+    return this.summary.record.servers.find((server) => server.id === id)?.name ?? id.slice(0, 8);
+  }
+
+  /** Returns the servers to which this one had no connection at an event. */
+  absentAt(event: ElectionEvent): string[] {
+    const changes = this.#events.slice(this.#events.indexOf(event) + 1).filter(({ type }) => type === "");
+    const isAbsent = ({ id, connected }: { id: string; connected: boolean }) => {
+      const next = changes.find(({ peer }) => peer === id);
+      return next ? next.kind === "opened" : !connected;
+    };
+    return this.summary.record.servers.filter(isAbsent).map(({ id }) => id);
+  }
+
+  /** Reports whether the closing of the old leader's connection has started the first campaign. */
+  hasStartedCampaign(loss: ElectionEvent): boolean {
+    const first = this.#events.find(isRequest);
+    return first !== undefined && loss.atMs <= first.atMs + noticeDelay && !this.summary.election.handover;
+  }
+
+  /** Says why a server campaigned first after the old leader's connection closed: see campaignDelay in package raft. */
+  firstInTurn(loss: ElectionEvent): string {
+    const first = requesterOf(this.#events.find(isRequest)!, this.summary.self),
+      absent = this.absentAt(loss),
+      lowest = this.#voters.find((id) => !absent.includes(id));
+    const rule = "To avoid a split vote, the voters then campaign in the order of their IDs.";
+    return first === lowest
+      ? `${rule} ${this.name(first)} has the lowest.`
+      : `${rule} No request of a lower ID arrives here before ${this.name(first)}'s turn.`;
+  }
+
+  /** Says why a server campaigned first, if no connection has closed. */
+  firstToTimeOut(request: ElectionEvent): string {
+    const { self } = this.summary,
+      oldLeader = oldLeaderOf(this.#events, self);
+    const silence =
+      oldLeader === undefined || oldLeader === self
+        ? `${this.name(self)} no longer leads.`
+        : `${this.name(self)} hears no more from ${this.name(oldLeader)}.`;
+    return (
+      `${silence} Each server waits for a random election timeout, and of those that this tab reaches, ` +
+      `${this.name(requesterOf(request, self))}'s expires first.`
+    );
+  }
+
+  connections({ events }: Part): string {
+    const sentences = [...new Set(events.map(({ peer }) => peer))].map((peer) => {
+      const changes = events.filter((event) => event.peer === peer),
+        name = this.name(peer);
+      if (changes.at(-1)!.kind === "closed") return `The connection to ${name} closes.`;
+      return changes.length > 1 ? `${name} leaves and connects again.` : `${name} connects.`;
+    });
+    return sentences.join(" ");
+  }
+
+  retries({ events }: Part): string {
+    const { self } = this.summary;
+    const sentences = this.#candidates(events).map((id) => {
+      const requests = events.filter((event) => isRequest(event) && requesterOf(event, self) === id),
+        often = this.#often(requests);
+      return id === self
+        ? `${this.name(id)} asks ${often} whether it could win, and gets no majority.`
+        : `${this.name(id)} asks this tab ${often} whether it could win.`;
+    });
+    return [...sentences, ...this.#obstacle(events)].join(" ");
+  }
+
+  failed({ events }: Part): string {
+    const requests = events.filter(({ type }) => type === "RequestVote"),
+      candidates = this.#candidates(requests);
+    const terms = requests.map(({ term }) => term),
+      [first, last] = [Math.min(...terms), Math.max(...terms)];
+    const who = `${this.#names(candidates)} ${candidates.length > 1 ? "campaign" : "campaigns"}`,
+      when = first === last ? `in term ${first}` : `again and again, from term ${first} to ${last}`;
+    const isSplit = first === last && candidates.length > 1,
+      [why = ""] = isSplit ? ["The vote is split, because each votes for itself."] : this.#obstacle(events);
+    const next = "After a random timeout, a server tries again in a higher term.";
+    return [`${who} ${when}, and this tab hears of no winner.`, why, next].filter(Boolean).join(" ");
+  }
+
+  rival({ events }: Part): string {
+    const rivals = this.#candidates(events);
+    const [campaigns, gets] = rivals.length > 1 ? ["campaign", "get"] : ["campaigns", "gets"],
+      { term } = this.summary.election;
+    return `${this.#names(rivals)} ${campaigns} in term ${term} as well, but ${gets} no majority.`;
+  }
+
+  /** Returns a sentence that says what stood in the way of some attempts, if their messages show it. */
+  #obstacle(events: readonly ElectionEvent[]): string[] {
+    const { self } = this.summary,
+      voters = this.#voters,
+      needed = Math.floor(voters.length / 2) + 1;
+    const own = events.filter((event) => isRequest(event) && event.kind === "sent"),
+      reached = voters.filter((id) => id === self || own.find(({ peer }) => peer === id)?.lost === false).length;
+    if (own.length > 0 && reached < needed)
+      return [
+        `Counting itself, ${this.name(self)} reaches ${reached} of ${voters.length} voters, and needs ${needed}.`,
+      ];
+    const refusal = events.find(({ rejected }) => rejected);
+    if (!refusal) return [];
+    const refuser = this.name(refusal.kind === "sent" ? self : refusal.peer),
+      usually = refusal.type === "RequestVoteReply" ? "has voted for another server" : "still trusts a leader";
+    return [`${refuser} refuses, which usually means that it ${usually}, or has a newer log or term.`];
+  }
+
+  /** Says how often one server has made a request. */
+  #often(requests: readonly ElectionEvent[]): string {
+    const timesTo = (peer: string) =>
+      requests.filter((request) => request.peer === peer).reduce((sum, { repeats }) => sum + 1 + repeats, 0);
+    const times = Math.max(...requests.map(({ peer }) => timesTo(peer))),
+      words = ["once", "twice"][times - 1] ?? `${times} times`;
+    return this.summary.record.omitted > 0 ? `at least ${words}` : words;
+  }
+
+  #candidates(events: readonly ElectionEvent[]): string[] {
+    return [...new Set(events.filter(isRequest).map((event) => requesterOf(event, this.summary.self)))];
+  }
+
+  #names(ids: readonly string[]): string {
+    return formatList(ids.map((id) => this.name(id)));
+  }
+
+  /** In the order of their IDs. */
+  get #voters(): string[] {
+    return this.summary.record.servers.filter(({ voter }) => voter).map(({ id }) => id);
+  }
+}
