@@ -68,9 +68,12 @@ func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 	waitText(t, tb, tourStep, "Write something", spreadTimeout)
 	waitDrawn(t, tb, map[string]string{closed: "", here: "", other: ""})
 	lookAtTour(t, tb, "1 open")
-	tb.click(tourButton)
+	tb.eval(`document.querySelector("`+tourButton+`").focus()`, nil)
+	tb.press(kb.Enter)
 	waitDrawn(t, tb, map[string]string{closed: green, here: green, other: green})
 	waitText(t, tb, tourStep, "Close the tab of "+closed, spreadTimeout)
+	waitTrue(t, tb, "the focus to pass from the button to its card", spreadTimeout,
+		`document.activeElement.localName === "tabraft-tour"`)
 	lookAtTour(t, tb, "2 write")
 
 	leader.front() // so both survivors are hidden during the election
@@ -100,8 +103,9 @@ func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 	lookAtTour(t, reopened, "6 reopen")
 
 	reopened.click(tourButton)
-	waitText(t, reopened, tourStep, "has stepped down", leadTimeout)
-	waitText(t, reopened, tourStep, "they have elected", leadTimeout)
+	waitText(t, reopened, tourStep, "cannot reach a majority", leadTimeout)
+	waitText(t, reopened, tourStep, " elected ", leadTimeout)
+	wantOneButton(t, reopened, "Heal the partition")
 	lookAtTour(t, reopened, "7 cut off")
 	leader.front()
 	leader.press("/put size big" + kb.Enter)
@@ -120,11 +124,13 @@ func watchReplay[T visitorTab[T]](t *testing.T, tb T, closed, winner, voter stri
 	t.Helper()
 	waitText(t, tb, "tabraft-election", "The leader, "+closed+", left. "+winner+" was elected", spreadTimeout)
 	waitText(t, tb, "tabraft-election", "(2 of 3). Failover took", spreadTimeout)
-	tb.click("tabraft-election button.replay")
+	wantOneButton(t, tb, "Replay the election")
+	tb.click("tabraft-tour button.replay")
 	text := waitText(t, tb, "dialog.replay", "Messages between other servers are missing", spreadTimeout)
 	for _, sentence := range []string{
-		closed + " sends ", "The connection to " + closed + " closes", voter + " would vote for " + winner,
-		voter + " grants its vote to " + winner, "Elected by the votes of " + winner + " and " + voter,
+		closed + " sends ", "The connection to " + closed + " closes", "in the order of their IDs",
+		voter + " would vote for " + winner, voter + " grants its vote to " + winner,
+		"Elected by the votes of " + winner + " and " + voter,
 	} {
 		var found bool
 		if _, text, found = strings.Cut(text, sentence); !found {
@@ -143,6 +149,12 @@ func watchReplay[T visitorTab[T]](t *testing.T, tb T, closed, winner, voter stri
 	waitTrue(t, tb, "the room", spreadTimeout, `document.querySelector("dialog.replay") === null`)
 }
 
+func wantOneButton(t *testing.T, tb anyTab, label string) {
+	t.Helper()
+	waitTrue(t, tb, "one button "+label, spreadTimeout, fmt.Sprintf(`[...document.querySelectorAll("button")]
+		.filter((button) => button.checkVisibility() && button.textContent === %q).length === 1`, label))
+}
+
 // waitDrawn waits until the ring shows exactly the given commands beside each server.
 func waitDrawn(t *testing.T, tb anyTab, want map[string]string) {
 	t.Helper()
@@ -155,13 +167,18 @@ func waitDrawn(t *testing.T, tb anyTab, want map[string]string) {
 	})
 }
 
-// lookAtTour checks that a step of the tour is readable in all views. The layout is the same in all browsers, and
-// resizing Firefox is slow, so only Chromium is checked.
+// lookAtTour checks that a step of the tour is readable in all views, and that a small phone shows the card together
+// with all servers and their commands. The layout is the same in all browsers, and resizing Firefox is slow, so only
+// Chromium is checked.
 func lookAtTour(t *testing.T, tb resizableTab, step string) {
 	t.Helper()
-	if _, isChromium := tb.(*tab); isChromium {
-		wantReadable(t, tb, "tour "+step)
+	if _, isChromium := tb.(*tab); !isChromium {
+		return
 	}
+	tb.view(390, 664, "light")
+	waitTrue(t, tb, "the card and the ring on one screen at "+step, spreadTimeout, `[...document.querySelectorAll(
+		"tabraft-tour, tabraft-ring .server")].every((part) => part.getBoundingClientRect().bottom + scrollY <= innerHeight)`)
+	wantReadable(t, tb, "tour "+step)
 }
 
 func (tb *tab) clickToOpen(selector string) *tab {

@@ -3,7 +3,9 @@
 
 import { boot } from "./boot";
 import { onKey } from "../ui/dom";
+import { keepFocus } from "./focus";
 import { live } from "./live";
+import { recentCommands } from "./recent-commands";
 import { BootProgress } from "./elements/boot-progress";
 import { CommandConsole } from "./elements/command-console";
 import { ElectionNote } from "./elements/election-note";
@@ -48,6 +50,8 @@ void boot({
     live.start(server);
     server.on("state", showInTabStrip); // also while the tab is hidden
     showInTabStrip(server.state());
+    server.on("state", (state) => recentCommands.observe(state));
+    recentCommands.observe(server.state());
     window.dispatchEvent(new Event("tabraft"));
     setTimeout(() => void storeForOffline(), offlineDelay);
   },
@@ -82,6 +86,8 @@ customElements.define("tabraft-keys", KeysHelp);
 customElements.define("tabraft-invite", InviteDialog);
 customElements.define("tabraft-anew", ForceCluster);
 customElements.define("tabraft-conflict", ConflictDialog);
+
+keepFocus();
 
 // Put the invitation into the URL, so that a reload stays in the room.
 let invitation = "";

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Member, State } from "../client/api";
+import { forget } from "../client/web-storage";
 import type { Mark } from "../pictures/ring-commands";
-import { advance, stepOf, type Scene, type Stage } from "./tour";
+import type { ElectionSummary } from "./election";
+import { followTour, storeStage, type Scene, type Stage, type Step } from "./tour";
 
 interface Cluster {
   /** A letter for each server. This tab is A. */
@@ -12,25 +14,33 @@ interface Cluster {
   previous?: string;
   closed?: string;
   cut?: string;
-  /** The number of committed writes, of which closed servers have only the first. */
+  /** The servers that run in this tab. */
+  hosted?: string;
+  /** The number of committed writes, and how many of them closed servers have. */
   writes?: number;
+  closedHave?: number;
+  room?: string;
+  checkQuorum?: boolean;
 }
 
-function sceneOf({ servers = "ABC", leader = "B", previous = "", closed = "", cut = "", writes = 0 }: Cluster): Scene {
+function sceneOf(cluster: Cluster): Scene {
+  const { servers = "ABC", leader = "B", previous = "", closed = "", cut = "", hosted = "" } = cluster,
+    { writes = 0, closedHave = 1, room = "first", checkQuorum = true } = cluster;
   const ids = [...servers];
   const members = ids.map((id) => {
-    const blocked = cut.includes(id) !== cut.includes("A"),
-      term = previous && id !== previous ? 3 : 2;
-    const role = id === leader ? "leader" : "follower";
+    const blocked = cut.includes(id) !== cut.includes("A");
     return {
       id,
       name: id,
       voter: true,
       self: id === "A",
+      device: "",
+      host: hosted.includes(id) ? "A" : "",
       blocked,
+      transport: closed.includes(id) ? "" : "webrtc",
       reachable: !blocked && !closed.includes(id),
-      role,
-      term,
+      role: id === leader ? "leader" : "follower",
+      term: previous && id !== previous ? 3 : 2,
     };
   }) as Member[];
   const quorum = {
@@ -43,24 +53,38 @@ function sceneOf({ servers = "ABC", leader = "B", previous = "", closed = "", cu
     leader,
     members,
     quorum,
+    room: { name: room },
     problem: quorum.alive < quorum.needed && !cut ? "no-quorum" : "",
-    election: previous ? { previous } : null,
-    teaching: { groups: cut ? [[...cut], ids.filter((id) => !cut.includes(id))] : [] },
+    election: previous ? { previous, leader, term: 3 } : null,
+    teaching: { checkQuorum, groups: cut ? [[...cut], ids.filter((id) => !cut.includes(id))] : [] },
   } as unknown as State;
-  const mark = (id: string, n: number): Mark => (n > 0 && closed.includes(id) ? "missing" : "committed");
+  const mark = (id: string, n: number): Mark => (n >= closedHave && closed.includes(id) ? "missing" : "committed");
   return {
     state,
-    commandsOf: (id) => Array.from({ length: writes }, (_, n) => ({ text: `w${n}`, mark: mark(id, n) })),
+    commands: {
+      of: (id) => Array.from({ length: writes }, (_, n) => ({ text: `w${n}`, mark: mark(id, n) })),
+      newestCommitted: () => (writes > 0 ? { text: `w${writes - 1}`, term: writes > closedHave ? 3 : 2 } : undefined),
+    },
+    election: state.election ? ({ election: state.election, previous } as ElectionSummary) : undefined,
   };
 }
 
-/** Checks the step that the tour shows after each change of the cluster. "" means that the previous step stays. */
+function begin(stage: Stage): void {
+  storeStage(stage);
+  forget("tabraft.welcome.room");
+}
+
+function stepAt(stage: Stage, cluster: Cluster): Step {
+  begin(stage);
+  return followTour(sceneOf(cluster))!;
+}
+
+/** Checks the step that the tour shows after each change of the cluster. */
 function walk(stage: Stage, ...changes: [Cluster, string][]): void {
+  begin(stage);
   for (const [cluster, want] of changes) {
-    const scene = sceneOf(cluster);
-    stage = advance(stage, scene);
-    const step = stepOf(stage as Exclude<Stage, "seen">, scene);
-    assert.equal(step ? `${step.number ?? "end"} ${step.title}` : "", want, JSON.stringify(cluster));
+    const { number = "end", title } = followTour(sceneOf(cluster))!;
+    assert.equal(`${number} ${title}`, want, JSON.stringify(cluster));
   }
 }
 
@@ -73,7 +97,7 @@ test("the tour leads through open, write, close, write again, reopen and cut off
     [{ servers: "AB" }, "1 Open one more tab"],
     [{}, "2 Write something"],
     [{ writes: 1 }, "3 Close the leader's tab"],
-    [{ writes: 1, closed: "B", leader: "" }, ""],
+    [{ writes: 1, closed: "B", leader: "" }, "3 Waiting for a leader…"],
     [{ ...afterElection, writes: 1, closed: "B" }, "4 Write again"],
     [{ ...afterElection, writes: 2, closed: "B" }, "5 Bring B back"],
     [{ ...afterElection, writes: 2 }, "6 Cut off the leader"],
@@ -82,12 +106,26 @@ test("the tour leads through open, write, close, write again, reopen and cut off
   );
 });
 
+test("the tour follows a visitor who closes the leader without writing first", () => {
+  const closed = { ...afterElection, closed: "B", closedHave: 0 };
+  walk("begun", [{}, "2 Write something"], [closed, "4 Write something"], [{ ...closed, writes: 1 }, "5 Bring B back"]);
+  assert.doesNotMatch(stepAt("begun", closed).text, /survived|each server/);
+  assert.match(stepAt("begun", { closed: "C" }).text, /each running server/);
+});
+
+test("the step after closing the leader offers the replay, and names the leader that was closed last", () => {
+  const step = stepAt("sent", { servers: "ABCDE", leader: "D", previous: "C", closed: "BC", writes: 1 });
+  assert.match(step.text, /elected D in place of C.*“w0” survived/);
+  assert.equal(step.replay?.election.leader, "D");
+});
+
 test("after a detour, the tour says how to get back to its step", () => {
   walk(
     "sent",
     [{ writes: 2, closed: "C" }, "3 Bring C back"],
-    [{ writes: 1, closed: "BC", leader: "" }, "3 Bring B back"],
+    [{ writes: 1, closed: "BC", leader: "" }, "3 Bring 2 servers back"],
     [{ writes: 1, cut: "C" }, "3 Heal the partition"],
+    [{ writes: 1, servers: "ABCDE", closed: "E" }, "3 Close the leader's tab"],
     [{ ...afterElection, writes: 1 }, "3 Close the leader's tab"],
   );
   walk("missed", [{ writes: 2, servers: "AB" }, "6 Open one more tab"]);
@@ -95,8 +133,28 @@ test("after a detour, the tour says how to get back to its step", () => {
   walk("failover", [{ writes: 2, cut: "C" }, "6 Heal the partition"], [{ writes: 2 }, "6 Cut off the leader"]);
 });
 
+test("a visitor who returns with one tab is asked for more, before any tab is to be closed", () => {
+  walk(
+    "sent",
+    [{ writes: 1, hosted: "BC" }, "3 Open another tab"],
+    [{ writes: 1, hosted: "C" }, "3 Open another tab"],
+    [{ writes: 1 }, "3 Close the leader's tab"],
+  );
+});
+
+test("the tour begins again in another room", () => {
+  walk("failover", [{ writes: 2 }, "6 Cut off the leader"], [{ room: "second" }, "2 Write something"]);
+  assert.doesNotMatch(stepAt("sent", {}).text, /committed/, "a stage that was stored without its room");
+});
+
 test("the tour says that the old leader has stepped down only when it has", () => {
-  const text = (cluster: Cluster) => stepOf("cut", sceneOf(cluster))!.text;
+  const text = (cluster: Cluster) => stepAt("cut", cluster).text;
   assert.match(text({ cut: "B" }), /will elect a new leader.*will step down/);
+  assert.match(text({ cut: "B", checkQuorum: false }), /has not noticed/);
   assert.match(text({ ...afterElection, cut: "B" }), /have elected C.*has stepped down/);
+  assert.doesNotMatch(text({ servers: "ABCDE", ...afterElection, closed: "B", cut: "E" }), /old leader/);
+});
+
+test("a server that is closed behind a partition does not count for its side", () => {
+  assert.doesNotMatch(stepAt("cut", { leader: "", cut: "A", closed: "C" }).text, /will elect|are a majority/);
 });

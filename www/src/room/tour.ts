@@ -1,15 +1,20 @@
 // The tour for new visitors: open three tabs, write, close the leader, write again, reopen it, cut off the leader.
 //
 // All tabs of a browser share the tour, because the visitor closes the one in which it was shown. Only the stage is
-// stored. The step within a stage follows from the cluster's state, so it stays true when the visitor takes a detour.
+// stored. It chooses what to ask for next. Every statement comes from the cluster's state, so that it stays true when
+// the visitor takes a detour, which the walks in walk/ check.
 
 import type { Member, State } from "../client/api";
 import { remember, remembered } from "../client/web-storage";
-import type { ShownCommand } from "../pictures/ring-commands";
-import { formatList, nameOf, standing } from "../ui/labels";
+import { isAway, mayReopen, nameOf, namesOf } from "../ui/labels";
+import type { ElectionSummary } from "./election";
+import type { RecentCommands } from "./recent-commands";
+import { describePartition, partitionOf, shareOfVoters } from "./tour-partition";
 
 /** The storage key of the stage. Its name and values are in visitors' browsers, so they must not change. */
 const key = "tabraft.welcome";
+/** The storage key of the name of the room in which that stage was reached. */
+const roomKey = "tabraft.welcome.room";
 /** What the visitor has done: seen the introduction, written, written without the closed leader, brought that server
  * back, cut off a leader, and ended the tour. */
 const stages = ["begun", "sent", "missed", "failover", "cut", "seen"] as const;
@@ -20,7 +25,7 @@ export const stepCount = 6;
 const minVoters = 3;
 
 /** Returns the stored stage, or undefined if the tour has not begun in this browser. */
-export function storedStage(): Stage | undefined {
+function storedStage(): Stage | undefined {
   return stages.find((stage) => stage === remembered(key));
 }
 
@@ -30,6 +35,10 @@ export function storeStage(stage: Stage): void {
 
 export function isFirstVisit(): boolean {
   return storedStage() === undefined;
+}
+
+export function isTouring(): boolean {
+  return !isFirstVisit() && storedStage() !== "seen";
 }
 
 export function beginTour(): void {
@@ -52,138 +61,166 @@ export interface Step {
   /** What has just happened, and what to do or to look for. */
   text: string;
   action?: Action;
+  /** The election whose replay the step offers. */
+  replay?: ElectionSummary;
 }
 
 /** The cluster, as the tour sees it. */
 export interface Scene {
   state: State;
-  /** Returns the commands that are drawn beside a member. */
-  commandsOf(id: string): readonly ShownCommand[];
+  commands: Pick<RecentCommands, "of" | "newestCommitted">;
+  /** The election that the current leader has won, if this tab has witnessed it. */
+  election: ElectionSummary | undefined;
 }
 
+/** Stores how far the visitor has come, and returns the step to show, or undefined if there is no tour. */
+export function followTour(scene: Scene): Step | undefined {
+  const stored = storedStage(),
+    { name } = scene.state.room;
+  if (stored === undefined || stored === "seen") return undefined;
+  const storedRoom = remembered(roomKey),
+    isOtherRoom = storedRoom !== null && storedRoom !== name,
+    stage = advance(isOtherRoom ? "begun" : stored, scene);
+  if (stage !== stored) storeStage(stage);
+  if (storedRoom !== name) remember(roomKey, name);
+  return stepOf(stage, scene);
+}
+
+type OpenStage = Exclude<Stage, "seen">;
+
 /** Returns the stage that the visitor has reached, which is never earlier than the given one. */
-export function advance(stage: Stage, scene: Scene): Stage {
-  const { state } = scene,
-    closed = closedLeader(state);
-  if (!hasQuorum(state) && !partitionOf(state)) return stage;
-  if (stage === "begun" && newest(scene, state.id, "committed")) stage = "sent";
-  if (stage === "sent" && closed && hasCommittedWithout(scene, closed)) stage = "missed";
-  if (stage === "missed" && absentVoters(state).length === 0 && !partitionOf(state)) stage = "failover";
-  if (stage === "failover" && partitionOf(state)?.hasOldLeader) stage = "cut";
+function advance(stage: OpenStage, scene: Scene): OpenStage {
+  const { state, commands } = scene,
+    closed = closedLeader(scene),
+    partition = partitionOf(state);
+  if (!hasQuorum(state) && !partition) return stage;
+  if (stage === "begun" && commands.newestCommitted()) stage = "sent";
+  if (stage === "sent" && closed && lacksNewest(scene, closed)) stage = "missed";
+  if (stage === "missed" && !state.members.some(isAway) && !partition) stage = "failover";
+  if (stage === "failover" && partition?.hasOldLeader) stage = "cut";
   return stage;
 }
 
-/** Returns the step to show, or undefined while an election or a start leaves open which one it is. */
-export function stepOf(stage: Exclude<Stage, "seen">, scene: Scene): Step | undefined {
+function stepOf(stage: OpenStage, scene: Scene): Step {
   const { state } = scene,
-    number = { begun: state.quorum.voters < minVoters ? 1 : 2, sent: 3, missed: 5, failover: 6, cut: 6 }[stage],
-    partition = partitionOf(state),
-    [absent] = absentVoters(state);
-  if (state.role === "stopped" || state.role === "joining" || state.role === "learner") return undefined;
-  if (partition) return duringPartition(number, partition);
-  if (absent && state.problem === "no-quorum")
-    return reopen(number, absent, "Too few servers are left for a majority, so nothing can be committed.");
-  if (!hasQuorum(state)) return undefined;
+    number = { begun: state.quorum.voters < minVoters ? 1 : 2, sent: 3, missed: 5, failover: 6, cut: 6 }[stage];
+  const obstacle = obstacleOf(state);
+  if (obstacle) return { number, ...obstacle };
   if (stage === "cut") return closingWords;
-  if (state.quorum.voters < minVoters) return openTabs(number, state);
+  const missingTabs = missingTabsOf(state);
+  if (missingTabs) return { number, ...missingTabs };
+  if (stage === "missed") return afterSecondWrite(scene);
+  const closed = closedLeader(scene);
+  if (closed && stage !== "failover") return afterClosing(scene, closed);
   if (stage === "begun") return firstWrite(state);
-  if (stage === "sent" && absent) return afterClosing(scene, absent);
-  if (stage === "sent") return closeLeader(scene);
-  if (stage === "missed" && absent) return afterSecondWrite(scene, absent);
-  return absent ? reopen(number, absent, `The next step needs all ${state.quorum.voters} servers.`) : cutLeader(scene);
+  if (state.quorum.alive === state.quorum.needed) {
+    const loss = `${leaderName(state)} leads, but losing it now would leave no majority.`;
+    return { number, ...reopen(state, loss) };
+  }
+  return stage === "sent" ? closeLeader(scene) : cutLeader(scene);
 }
 
-function openTabs(number: number, { quorum: { voters } }: State): Step {
+/** A step that can occur at any stage. */
+type Detour = Omit<Step, "number">;
+
+/** Returns the step for a tab that is not part of a working cluster, or whose cluster is partitioned. */
+function obstacleOf(state: State): Detour | undefined {
+  const partition = partitionOf(state);
+  if (state.role === "stopped")
+    return { title: "This server has stopped", text: "The tour goes on when it runs again, or in another tab." };
+  if (state.role === "joining" || state.role === "learner") return { title: "Joining the cluster…", text: "" };
+  if (partition) return { ...describePartition(partition, state), action: { kind: "heal" } };
+  if (hasQuorum(state)) return undefined;
+  if (state.problem === "no-quorum" && state.members.some(isAway))
+    return reopen(state, "Too few servers are left for a majority, so nothing can be committed.");
+  return { title: "Waiting for a leader…", text: "This tab reaches no leader with a majority at the moment." };
+}
+
+/** Returns the step that asks for more tabs, until there are enough voters and each has a tab of its own. */
+function missingTabsOf(state: State): Detour | undefined {
+  const { voters } = state.quorum,
+    hosted = state.members.filter((member) => member.voter && member.host !== "" && !isAway(member));
+  const action = { kind: "open" } as const;
+  if (hosted.length > 0) {
+    const who = `${namesOf(hosted)} ${hosted.length > 1 ? "run" : "runs"}`,
+      text = `${who} in another server's tab for now. To be closed alone, each server needs a tab of its own.`;
+    return { title: "Open another tab", text, action };
+  }
+  if (voters >= minVoters) return undefined;
   return {
-    number,
     title: voters === 1 ? "Open two more tabs" : "Open one more tab",
     text: "Each tab is a server with its own log. With three servers, the cluster survives the loss of any one.",
-    action: { kind: "open" },
+    action,
   };
 }
 
 function firstWrite(state: State): Step {
+  const where = state.members.some(isAway) ? "each running server" : "each server";
   return {
     number: 2,
     title: "Write something",
-    text: `${leaderName(state)} is the leader: it copies each write to the others. Yours will appear at each server.`,
+    text: `${leaderName(state)} is the leader: it copies each write to the others. Yours will appear at ${where}.`,
     action: { kind: "enter", line: "put color green" },
   };
 }
 
-function closeLeader({ state }: Scene): Step {
+function closeLeader({ state, commands }: Scene): Step {
+  const write = commands.newestCommitted(),
+    news = write ? `“${write.text}” is committed: a majority has stored it. ` : "";
   const where =
     state.leader === state.id
       ? "This tab is the leader. Close it, and look at another tab."
       : `Close the tab of ${leaderName(state)}, which has a ★ in its title.`;
-  return {
-    number: 3,
-    title: "Close the leader's tab",
-    text: `Your write is committed: a majority has stored it. ${where}`,
-  };
+  return { number: 3, title: "Close the leader's tab", text: news + where };
 }
 
-function afterClosing({ state }: Scene, absent: Member): Step {
-  const closed = closedLeader(state);
-  if (!closed) {
-    const advice = "Bring it back before you close the leader, so that a majority remains.";
-    return reopen(3, absent, `${leaderName(state)} leads, and ${absent.name} is gone. ${advice}`);
-  }
+function afterClosing({ state, commands, election }: Scene, closed: Member): Step {
+  const write = commands.newestCommitted(),
+    survived = write && write.term < state.term ? `“${write.text}” survived. ` : "";
   return {
     number: 4,
-    title: "Write again",
+    title: write ? "Write again" : "Write something",
     text:
-      `Only a leader can commit writes, so the others elected ${leaderName(state)} in place of ${closed.name}. ` +
-      `Each election begins a new term. Your write survived. Can they commit another one?`,
-    action: { kind: "enter", line: "put shape circle" },
+      `Only a leader can commit writes, so the others elected ${leaderName(state)} in place of ${closed.name}, ` +
+      `for a new term. ${survived}Watch the replay, and then write.`,
+    action: { kind: "enter", line: write ? "put shape circle" : "put color green" },
+    replay: election!,
   };
 }
 
-function afterSecondWrite(scene: Scene, absent: Member): Step {
-  const { alive, voters } = scene.state.quorum,
-    missing = newest(scene, absent.id, "missing");
-  const lacks = missing ? ` ${absent.name} lacks “${missing}”.` : "";
-  return reopen(5, absent, `${alive} of ${voters} servers are a majority, which is enough to commit.${lacks}`);
+function afterSecondWrite(scene: Scene): Step {
+  const { state, commands } = scene,
+    lacking = state.members.find((member) => isAway(member) && lacksNewest(scene, member));
+  const lacks = lacking ? ` ${lacking.name} lacks “${commands.newestCommitted()!.text}”.` : "",
+    majority = `${shareOfVoters(state.quorum.alive, state)} are a majority, which is enough to commit.`;
+  return { number: 5, ...reopen(state, majority + lacks) };
 }
 
-function reopen(number: number, member: Member, text: string): Step {
-  return { number, title: `Bring ${member.name} back`, text, action: { kind: "reopen", member } };
+/** Asks for the servers that are away. The visitor cannot choose which one a new tab gets. */
+function reopen(state: State, news: string): Detour {
+  const absent = state.members.filter(isAway),
+    // A new tab cannot bring back a server that is stored in another browser.
+    member = absent.find((member) => mayReopen(member, state));
+  const isOne = absent.length === 1,
+    title = isOne ? `Bring ${absent[0]!.name} back` : `Bring ${absent.length} servers back`;
+  // A crashed server looks like a closed one, but no new tab can take it over.
+  const text = `${news} If ${isOne ? "it" : "one"} only crashed, restart it in its tab.`;
+  if (!member) return { title, text };
+  return { title, text, action: isOne ? { kind: "reopen", member } : { kind: "open" } };
 }
 
-function cutLeader(scene: Scene): Step {
-  const { state } = scene,
-    leader = state.members.find(({ id }) => id === state.leader)!,
-    last = newest(scene, state.id, "committed");
-  const allHaveIt = last !== undefined && state.members.every(({ id }) => newest(scene, id, "committed") === last);
-  const news = allHaveIt ? `The leader sends a returning server what it missed, so all have “${last}” now. ` : "";
+function cutLeader({ state, commands }: Scene): Step {
+  const leader = state.members.find(({ id }) => id === state.leader)!,
+    last = commands.newestCommitted()?.text;
+  const hasLast = ({ id }: Member) => commands.of(id).some(({ text, mark }) => text === last && mark === "committed");
+  const news = state.members.every(hasLast)
+    ? `The leader sends a returning server what it missed, so all have “${last}” now. `
+    : "";
   return {
     number: 6,
     title: "Cut off the leader",
     text: `${news}What if ${leader.name} keeps running, but cannot reach the others?`,
     action: { kind: "cut", member: leader },
-  };
-}
-
-function duringPartition(number: number, { minority, majority, hasOldLeader }: Partition): Step {
-  const heal = { kind: "heal" } as const,
-    cutOff = formatList(minority.map(({ name }) => name));
-  if (!hasOldLeader) {
-    const text =
-      majority.length > 0 ? `The leader still reaches a majority without ${cutOff}.` : "No side has a majority.";
-    return { number, title: "Heal the partition", text, action: heal };
-  }
-  const successor = majority.find(({ role }) => role === "leader"),
-    others =
-      majority.length > 2 ? `The other ${majority.length} servers` : formatList(majority.map(({ name }) => name));
-  const outcome = successor ? `they have elected ${successor.name} and go on` : "they will elect a new leader",
-    fate = minority.some(({ role }) => role === "leader")
-      ? "the old leader will step down"
-      : "the old leader has stepped down";
-  return {
-    number,
-    title: "Only a majority goes on",
-    text: `${others} are a majority, so ${outcome}. ${cutOff} cannot reach a majority to commit anything, so ${fate}.`,
-    action: heal,
   };
 }
 
@@ -203,43 +240,14 @@ function hasQuorum({ members, leader, quorum }: State): boolean {
   return quorum.alive >= quorum.needed && members.some(({ id, reachable }) => id === leader && reachable);
 }
 
-function absentVoters({ members }: State): Member[] {
-  return members.filter((member) => member.voter && standing(member) === "away");
+/** Returns the server that the current leader has replaced, if it is away. */
+function closedLeader({ state, election }: Scene): Member | undefined {
+  return state.members.find((member) => member.id === election?.previous && isAway(member));
 }
 
-/** Returns an absent voter that was the leader when it left. */
-function closedLeader(state: State): Member | undefined {
-  return absentVoters(state).find(({ id, role }) => role === "leader" || id === state.election?.previous);
-}
-
-/** Returns the text of a member's newest command with a given mark. */
-function newest({ commandsOf }: Scene, id: string, mark: ShownCommand["mark"]): string | undefined {
-  return commandsOf(id)
-    .filter((command) => command.mark === mark)
-    .at(-1)?.text;
-}
-
-function hasCommittedWithout(scene: Scene, absent: Member): boolean {
-  const missing = newest(scene, absent.id, "missing");
-  return missing !== undefined && missing === newest(scene, scene.state.id, "committed");
-}
-
-/** The running voters on the side with a majority, if there is one, and all others. */
-interface Partition {
-  majority: Member[];
-  minority: Member[];
-  /** True if the leader from before the partition is in the minority. */
-  hasOldLeader: boolean;
-}
-
-function partitionOf({ teaching: { groups }, members, quorum }: State): Partition | undefined {
-  if (groups.length === 0) return undefined;
-  const running = members.filter((member) => member.voter && standing(member) !== "away"),
-    sides = groups.map((group) => running.filter(({ id }) => group.includes(id)));
-  const majority = sides.find((side) => side.length >= quorum.needed) ?? [],
-    minority = members.filter((member) => !majority.includes(member) && standing(member) !== "away" && member.voter);
-  // A server that is cut off keeps its term, so a leader of that term on the other side was leading before.
-  const term = Math.max(0, ...minority.map(({ term }) => term)),
-    keptItsLeader = majority.some((member) => member.role === "leader" && member.term <= term);
-  return { majority, minority, hasOldLeader: majority.length > 0 && minority.length > 0 && !keptItsLeader };
+/** Reports whether a member is known to lack the newest committed command. */
+function lacksNewest({ commands }: Scene, { id }: Member): boolean {
+  const newest = commands.newestCommitted()?.text,
+    copy = commands.of(id).filter(({ text }) => text === newest);
+  return copy.at(-1)?.mark === "missing";
 }

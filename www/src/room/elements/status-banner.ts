@@ -52,10 +52,12 @@ function classHasLeft({ gone, members, room }: State): boolean {
   return isClassRoom(room) && gone.length > 0 && !members.some((member) => !member.self && member.reachable);
 }
 
+const healRemedy = ["Heal the partition", () => void live.api?.partition([])] as const;
+
 /** Returns the button that resets the teaching settings. A partition is healed first, so that its healing can be
  * watched in slow motion. */
 function resetTeachingRemedy({ teaching }: State): readonly [label: string, act: () => void] | undefined {
-  if (teaching.groups.length > 0) return ["Heal the partition", () => void live.api?.partition([])];
+  if (teaching.groups.length > 0) return healRemedy;
   if (teachingText(teaching) === "") return undefined;
   return ["Back to normal", () => void live.api?.teach(defaultTeaching)];
 }
@@ -196,6 +198,7 @@ export class StatusBanner extends HTMLElement {
     say(this.#more, more);
     this.#act = remedy?.[1];
     set(this.#remedy, "hidden", remedy === undefined);
+    set(this.#remedy, "data-action", remedy === healRemedy && "heal");
     say(this.#remedy, remedy?.[0] ?? "");
   }
 }

@@ -4,19 +4,23 @@
 import type { State } from "../../client/api";
 import { button, h, say, set } from "../../ui/dom";
 import { at } from "../../ui/site";
-import { mayReopen, openAnotherTab } from "../invitation";
+import { lastElection } from "../election";
+import { openAnotherTab } from "../invitation";
 import { isClassRoom } from "../left-room";
 import { live } from "../live";
 import { cutOff } from "../network";
 import { recentCommands } from "../recent-commands";
-import { advance, stepCount, stepOf, storedStage, storeStage, type Action, type Step } from "../tour";
+import { showReplay } from "../replay/dialog";
+import { followTour, isTouring, stepCount, storeStage, type Action, type Step } from "../tour";
 import type { CommandConsole } from "./command-console";
 
 export class TourGuide extends HTMLElement {
   #number = h("p", { class: "summary" });
   #title = h("h2");
   #text = h("p");
+  #replay = button("Replay the election", () => void showReplay(this.#step!.replay!), { class: "replay" });
   #button = button("", () => this.#act?.(), { class: "primary" });
+  #step: Step | undefined;
   #act: (() => void) | undefined;
 
   connectedCallback(): void {
@@ -24,6 +28,7 @@ export class TourGuide extends HTMLElement {
     this.setAttribute("aria-label", "Tour");
     this.append(
       h("div", { role: "status" }, this.#number, this.#title, this.#text),
+      this.#replay,
       this.#button,
       button("✕", () => this.#end(), { class: "quiet", "aria-label": "End the tour" }),
     );
@@ -36,41 +41,36 @@ export class TourGuide extends HTMLElement {
   }
 
   async #draw(state: State): Promise<void> {
-    const stored = storedStage(),
-      isBusy = isClassRoom(state.room) || document.querySelector("tabraft-lesson:not([hidden]), tabraft-welcome");
-    if (stored === undefined || stored === "seen" || isBusy) {
-      set(this, "hidden", true);
-      return;
-    }
+    const isBusy = isClassRoom(state.room) || document.querySelector("tabraft-lesson:not([hidden]), tabraft-welcome");
+    if (!isTouring() || isBusy) return this.#show(undefined, state);
     await recentCommands.follow(state, (from, to) => live.api!.entriesOf(from, to));
-    if (storedStage() !== stored) return; // another tab has moved on meanwhile
-    const scene = { state, commandsOf: (id: string) => recentCommands.of(id) },
-      stage = advance(stored, scene);
-    if (stage !== stored) storeStage(stage);
-    const step = stage === "seen" ? undefined : stepOf(stage, scene);
-    if (step) this.#show(step, state);
-    else if (this.hidden) this.#show({ number: undefined, title: "Joining the cluster…", text: "" }, state);
+    const election = await lastElection.follow(state, () => live.api!.electionRecord());
+    this.#show(followTour({ state, commands: recentCommands, election }), state);
   }
 
-  #show({ number, title, text, action }: Step, state: State): void {
-    const [label, act] = (action && this.#buttonFor(action, state)) ?? [];
-    set(this, "hidden", false);
-    set(this, "data-action", action?.kind ?? false);
+  #show(step: Step | undefined, state: State): void {
+    set(this, "hidden", step === undefined);
+    set(document.body, "data-tour", step !== undefined && (step.action?.kind ?? true));
+    if (!step) return;
+    const { number, title, text, action, replay } = step,
+      [label, act] = action ? this.#buttonFor(action, state) : [];
+    this.#step = step;
+    this.#act = act;
     say(this.#number, number === undefined ? "Tour" : `Step ${number} of ${stepCount}`);
     say(this.#title, title);
     say(this.#text, text);
-    say(this.#button, label ?? "");
+    set(this.#replay, "hidden", replay === undefined);
     set(this.#button, "hidden", label === undefined);
-    this.#act = act;
+    say(this.#button, label ?? "");
   }
 
-  #buttonFor(action: Action, state: State): [label: string, act: () => void] | undefined {
+  #buttonFor(action: Action, state: State): [label: string, act: () => void] {
     const { groups } = state.teaching;
     switch (action.kind) {
       case "open":
         return ["Open another tab", openAnotherTab];
       case "reopen":
-        return mayReopen(action.member, state) ? ["Reopen its tab", openAnotherTab] : undefined;
+        return ["Reopen its tab", openAnotherTab];
       case "enter":
         return [action.line, () => document.querySelector<CommandConsole>("tabraft-console")!.enter(action.line)];
       case "cut":

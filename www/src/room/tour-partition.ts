@@ -1,0 +1,81 @@
+// What the tour says during a partition. Reports cross it, so each tab knows the roles on all sides.
+
+import type { Member, State } from "../client/api";
+import { isAway, namesOf } from "../ui/labels";
+import { groupOf } from "./network";
+
+export interface Partition {
+  /** The running voters on the side with a majority, or none if no side is known to have one. */
+  majority: Member[];
+  /** The running servers on all other sides. */
+  minority: Member[];
+  /** True if the majority has lost its leader, and has to elect another or has done so. */
+  hasOldLeader: boolean;
+}
+
+export function partitionOf(state: State): Partition | undefined {
+  const { groups } = state.teaching;
+  if (groups.length === 0) return undefined;
+  const running = state.members.filter((member) => !isAway(member) && member.role !== "stopped"),
+    sides = groups.map((group) => running.filter(({ id }) => groupOf(groups, id) === group));
+  const side = sides.find((side) => side.filter(isVoter).length >= state.quorum.needed) ?? [],
+    majority = side.filter(isVoter),
+    minority = running.filter((member) => !side.includes(member));
+  // With pre-vote, a server that is cut off keeps its term. So a leader of that term has led since before.
+  const leader = majority.find(isLeader),
+    isOfNewTerm = leader !== undefined && minority.some(isVoter) && minority.every(({ term }) => term < leader.term);
+  const hasLostLeader = !leader || isOfNewTerm || minority.some((member) => wasLeader(member, state));
+  return { majority, minority, hasOldLeader: majority.length > 0 && minority.length > 0 && hasLostLeader };
+}
+
+export function describePartition(partition: Partition, state: State): { title: string; text: string } {
+  const { majority, minority, hasOldLeader } = partition;
+  if (hasOldLeader) {
+    const stuck = `${namesOf(minority)} cannot reach a majority to commit anything${fateOfOldLeader(minority, state)}.`;
+    return { title: "Only a majority goes on", text: `${newsOfMajority(majority, state)} ${stuck}`.trim() };
+  }
+  const without = minority.length > 0 ? ` without ${namesOf(minority)}` : "",
+    working = majority.some(isLeader) ? `The leader still reaches a majority${without}.` : "";
+  const text = majority.length > 0 ? working : "This tab's side has no majority, so it cannot commit anything.";
+  return { title: "Heal the partition", text };
+}
+
+function newsOfMajority(majority: readonly Member[], state: State): string {
+  const leader = majority.find(isLeader);
+  // A tab that is cut off misses changes of the voters. So only a leader proves to it that a side has a majority.
+  if (state.quorum.alive < state.quorum.needed)
+    return leader ? `The other side has a majority, so it has elected ${leader.name} and goes on.` : "";
+  const who = majority.length > 2 ? shareOfVoters(majority.length, state) : namesOf(majority),
+    outcome = leader ? `they have elected ${leader.name} and go on` : "they will elect a new leader";
+  return `${who} are a majority, so ${outcome}.`;
+}
+
+/** Returns "2 of 3 servers". If some servers do not vote, it says "voters". */
+export function shareOfVoters(count: number, { members, quorum }: State): string {
+  return `${count} of ${quorum.voters} ${members.every(isVoter) ? "servers" : "voters"}`;
+}
+
+/** Returns the end of the sentence about the minority, or "" if it is not known to have had the leader. */
+function fateOfOldLeader(minority: readonly Member[], state: State): string {
+  if (!minority.some(isLeader))
+    return minority.some((member) => wasLeader(member, state)) ? ", so the old leader has stepped down" : "";
+  return state.teaching.checkQuorum
+    ? ", so the old leader will step down"
+    : ", but without check-quorum the old leader has not noticed";
+}
+
+/** Reports whether a member is known to have been the last leader on its side. */
+function wasLeader({ id, term, role }: Member, { election }: State): boolean {
+  if (role === "leader") return true;
+  if (!election) return false;
+  const wasReplaced = election.previous === id && election.leader !== id && term < election.term;
+  return wasReplaced || (election.leader === id && election.term === term);
+}
+
+function isVoter({ voter }: Member): boolean {
+  return voter;
+}
+
+function isLeader({ role }: Member): boolean {
+  return role === "leader";
+}
