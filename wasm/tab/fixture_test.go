@@ -68,6 +68,11 @@ type world struct {
 	version uint8
 	// smallRoom is Config.smallRoom of the servers that are started next.
 	smallRoom int
+	// device is Config.Device of the servers that are started next.
+	device raft.ID
+	// onEvent and onSave, if set, get every event and every save of all servers.
+	onEvent func(raft.ID, view.Event)
+	onSave  func(raft.ID, *raft.Save)
 
 	mu      sync.Mutex
 	random  *rand.Rand
@@ -115,7 +120,7 @@ func newVirtualWorld(t *testing.T) *world {
 }
 
 func newWorld(t *testing.T) *world {
-	w := &world{t: t, random: tier.Rand(t), room: client.RandomRoom(), settings: view.DefaultSettings,
+	w := &world{t: t, room: client.RandomRoom(), settings: view.DefaultSettings,
 		clock: node.NewSystemClock(), changed: make(chan struct{})}
 	t.Cleanup(func() {
 		for _, s := range w.all() {
@@ -181,7 +186,8 @@ func (w *world) start(kind signaling.Kind, home Store) *testServer {
 	server, err := NewServer(Config{
 		Broadcaster: tab, NoWebRTC: w.noWebRTC && kind == signaling.KindTab,
 		Room: room, Signal: signal, Page: "http://" + w.addr + "/",
-		Kind: kind, Store: home, Clock: w.clock, Logger: slog.New(slog.DiscardHandler), Observer: s.observe, Loopback: true,
+		Kind: kind, Store: home, Clock: w.clock, Logger: slog.New(slog.DiscardHandler), Loopback: true,
+		Observer: func(e view.Event) { s.observe(home.ID(), e) }, Device: w.device,
 		WantsMessages: func() bool { return true }, Seed: w.nextRandom(),
 		Settings: w.settings, Extras: w.extras, Ended: s.ended, isOld: w.isOld, smallRoom: w.smallRoom,
 		RecordsElections: w.recordsElections,
@@ -228,7 +234,10 @@ func (s *testServer) ended(why error) {
 	}
 }
 
-func (s *testServer) observe(e view.Event) {
+func (s *testServer) observe(id raft.ID, e view.Event) {
+	if s.world.onEvent != nil {
+		s.world.onEvent(id, e)
+	}
 	m, _ := e.Data.(view.MessageEvent)
 	if e.Kind != "message" || m.Type == raft.TimeoutNow.String() { // other messages are too numerous to record
 		s.mu.Lock()
@@ -408,6 +417,7 @@ func (w *world) awaitSame(servers ...*testServer) {
 type memoryHome struct {
 	id      raft.ID
 	storage *node.MemoryStorage
+	onSave  func(raft.ID, *raft.Save) // may be nil
 
 	mu         sync.Mutex
 	cluster    uint64
@@ -433,11 +443,14 @@ type memoryHome struct {
 func (w *world) nextRandom() uint64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if w.random == nil {
+		w.random = tier.Rand(w.t)
+	}
 	return w.random.Uint64() | 1
 }
 
 func (w *world) newHome() *memoryHome {
-	return &memoryHome{id: raft.ID(w.nextRandom()), storage: node.NewMemoryStorage(0)}
+	return &memoryHome{id: raft.ID(w.nextRandom()), storage: node.NewMemoryStorage(0), onSave: w.onSave}
 }
 
 // creatorHome returns the Store of the server that bootstraps a cluster.
@@ -589,6 +602,9 @@ func (s *runStorage) Save(save *raft.Save, done func(error)) {
 	if s.home.runs != s.run {
 		go done(errFenced)
 		return
+	}
+	if s.home.onSave != nil {
+		s.home.onSave(s.home.id, save)
 	}
 	s.MemoryStorage.Save(save, done)
 }

@@ -48,7 +48,7 @@ var (
 		"wasm/cmd/labroom", "raft/lab/harness/room", "raft/lab/textbook", "raft/lab/internal/reference",
 	}
 	// longLabTests are the tests of the lab tier that check more in the nightly tier.
-	longLabTests = []string{"TestServices", "TestEachFilledGapOfShardsMakesItsTestPass"}
+	longLabTests = []string{"TestServices", "TestEachFilledGapOfShardsMakesItsTestPass", "TestVisitorsWalk"}
 	// browserSearches are the other browser tests whose course depends on the seed.
 	browserSearches = []string{
 		"TestSoak", "TestWalkThroughTheLab", "TestWalkThroughTheLessons", "TestWalkThroughRooms",
