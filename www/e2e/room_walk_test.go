@@ -122,11 +122,8 @@ func (w *roomWalk) steps() []roomStep {
 			tb.rooms = []string{w.leave(tb, tb.room(), func() { tb.click("#link") })}
 		}},
 		{"reload after a router has dropped the invitation", func(tb *walkTab) {
-			tb.click("#route")
-			waitTrue(w.t, tb, "the route", loadTimeout, `location.pathname.endsWith("/routed")`)
-			tb.rooms = []string{tb.room()}
-			tb.reload()
-			w.waitRoom(tb.tab, tb.room())
+			const script = `history.pushState(history.state, "", "routed"), location.reload()`
+			tb.rooms = []string{w.leave(tb, tb.room(), func() { tb.eval(script, nil) })}
 		}},
 		{"go back", w.goBack},
 		{"follow a link with a target", inNewTab(func(tb *walkTab) { tb.click("#blank") })},

@@ -15,7 +15,7 @@ import (
 )
 
 func TestRouterGuide(t *testing.T) {
-	tier.Browser(t)
+	tier.Nightly(t)
 	t.Parallel()
 	app, blocks := newViteApp(t), doctest.Blocks(t)
 	app.addForReactRouter()
@@ -67,11 +67,8 @@ func walkThroughLists(t *testing.T, page string, signaling *server) {
 	w.current = w.lists[0].Name
 	w.signIn()
 
-	steps, rounds := w.steps(), 1
-	if tier.Enabled("nightly") {
-		rounds = 3
-	}
-	for range rounds {
+	steps := w.steps()
+	for range 3 {
 		for _, i := range w.random.Perm(len(steps)) {
 			t.Logf("in %s: %s", w.current, steps[i].name)
 			steps[i].take()

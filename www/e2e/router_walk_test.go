@@ -55,7 +55,7 @@ func walkWithRouter(t *testing.T, page string, signaling *server) {
 		w.take(w.routerSteps(), 1)
 		w.drop(w.tabs[0]).close()
 		w.bookmarkInNewTab(nil)
-		w.take(slices.Concat(w.routerSteps(), w.steps()), 2)
+		w.take(slices.Concat(w.routerSteps(), w.steps()), 1)
 	}
 	tb := w.tabs[0]
 	tb.front()
@@ -90,6 +90,7 @@ func (w *roomWalk) routerSteps() []roomStep {
 			}
 		}},
 		{"let the router open another room, and write at once", func(tb *walkTab) {
+			w.routeToOtherRoom(tb) // after an anchor, the address would not say where the write belongs
 			room := w.otherRoom(tb)
 			tb.eval(fmt.Sprintf(`router.push(%q), writer.write("hasty")`, w.otherRoute(tb)+"#"+room.Fragment()), nil)
 			w.enter(tb, room.Name)

@@ -18,9 +18,6 @@ export function Controls() {
   });
   return (
     <form ref={form} action={action}>
-      <Link id="route" href="/routed">
-        router
-      </Link>
       <Link id="target" href={target}>
         target
       </Link>

@@ -13,13 +13,8 @@ export function Controls() {
     window.router = { target, setTarget, path: here.pathname, push: navigate, refresh, version: here.key };
   });
   return (
-    <p>
-      <Link id="route" to="/routed">
-        router
-      </Link>
-      <Link id="target" to={target}>
-        target
-      </Link>
-    </p>
+    <Link id="target" to={target}>
+      target
+    </Link>
   );
 }

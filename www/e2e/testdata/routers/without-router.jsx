@@ -5,8 +5,5 @@ import { Links } from "./links.jsx";
 createRoot(document.querySelector("main")).render(
   <RoomProvider invitation>
     <Links />
-    <button id="route" onClick={() => history.pushState(null, "", "routed")}>
-      router
-    </button>
   </RoomProvider>,
 );
