@@ -13,56 +13,16 @@ import (
 // a burst that enters the log would keep the state machine busy long after its end. Propose therefore refuses a command
 // if the commands ahead of it will take most of the time until its context's deadline.
 //
-// The estimate is the number of those commands times the recent cost of one. It counts only time in which commands were
-// applied, so a restore, an election or an idle period does not raise it.
+// apply_cost.go estimates that time. It counts only time in which commands were applied, so a restore, an election or
+// an idle period does not raise it.
 
-const (
-	// The expected wait may be usableQuarters of the time until a deadline. The rest is for the commit, and for the
-	// commands that other servers have accepted at the same moment.
-	usableQuarters = 3
-	// recentCalls is how many calls of the state machine the recent cost covers.
-	recentCalls = 32
-	// leastBusyCalls is the smallest divisor for the mean of a busy period, because its first calls say little.
-	leastBusyCalls = 8
-)
+// The expected wait may be usableQuarters of the time until a deadline. The rest is for the commit, for jitter, and for
+// the commands that other servers have accepted at the same moment.
+const usableQuarters = 3
 
 // errTooLate matches ErrOverloaded in errors.Is.
 var errTooLate = &Failure{"overloaded",
 	"the commands ahead of this one would take until its deadline; it was not executed, so try again later"}
-
-// applyCost estimates how long the state machine takes per command. It ignores the longest calls, so that a single slow
-// command refuses nothing.
-type applyCost struct {
-	recent [recentCalls]time.Duration
-	next   int
-	// busy covers the calls since the worker was last idle. It reveals slow commands that are too rare for recent.
-	busy struct {
-		calls        int
-		sum, longest time.Duration
-	}
-}
-
-// note records the cost per command of one call.
-func (c *applyCost) note(cost time.Duration) {
-	c.recent[c.next] = cost
-	c.next = (c.next + 1) % recentCalls
-	c.busy.calls++
-	c.busy.sum += cost
-	c.busy.longest = max(c.busy.longest, cost)
-}
-
-func (c *applyCost) noteIdle() { c.busy.calls, c.busy.sum, c.busy.longest = 0, 0, 0 }
-
-func (c *applyCost) perCommand() time.Duration {
-	var sum, longest, second time.Duration
-	for _, cost := range c.recent {
-		sum += cost
-		longest, second = max(longest, cost), max(second, min(longest, cost))
-	}
-	recent := (sum - longest - second) / (recentCalls - 2)
-	busy := (c.busy.sum - c.busy.longest) / time.Duration(max(c.busy.calls-1, leastBusyCalls))
-	return max(recent, busy)
-}
 
 // demand counts the commands that the state machine has yet to apply.
 type demand struct {
@@ -93,15 +53,15 @@ func (w *worker) accept(ctx context.Context) error {
 	if !has {
 		return nil
 	}
-	w.mu.Lock()
-	cost := w.cost.perCommand()
-	w.mu.Unlock()
 	commands := d.committed.Load() + max(1, pending-d.own.Load()) // includes this one
+	w.mu.Lock()
+	wait := w.cost.timeFor(int(commands))
+	w.mu.Unlock()
 	var err error
 	switch left := time.Until(deadline); {
 	case left <= 0:
 		err = context.DeadlineExceeded
-	case commands > 1 && cost > left/4*usableQuarters/time.Duration(commands):
+	case commands > 1 && wait > left/4*usableQuarters:
 		err = errTooLate
 	default:
 		return nil

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"tabraft/raft"
@@ -175,4 +176,40 @@ func TestRestoreAndReplayCauseNoRefusal(t *testing.T) {
 		c.restoreTime = time.Second
 		c.mustSucceed(c.offer("meanwhile", 400, 5*time.Millisecond, c.start(1)))
 	})
+}
+
+func TestSlowerDiskRefusesNothingThatFits(t *testing.T) {
+	withDatabases(t, 3, func(t *testing.T, c *diskCluster) {
+		c.perBatch = 2 * time.Millisecond
+		c.mustSucceed(c.offer("fast", 200, 2*time.Millisecond, c.running()...))
+		time.Sleep(time.Second)
+		synctest.Wait()
+		c.perBatch = 300 * time.Millisecond
+		c.mustSucceed(c.offer("slow", 2500, 2*time.Millisecond, c.running()...))
+	})
+}
+
+func TestCostOfACommandIsRememberedThroughACalmPeriod(t *testing.T) {
+	withDatabases(t, 1, func(t *testing.T, c *diskCluster) {
+		c.perCommand = applyTime
+		c.mustProposeAll(c.servers[1], "shows the cost", 30)
+		c.mustSucceed(c.offer("calm", 100, 3*applyTime, c.servers[1]))
+		spike := c.offer("spike", 1000, 0, c.servers[1])
+		spike.Wait()
+		if spike.succeeded < 100 || spike.late > 0 {
+			t.Errorf("%d commands succeed, and %d time out", spike.succeeded, spike.late)
+		}
+	})
+}
+
+func TestThreeSlowCommandsRefuseNoCheapOnes(t *testing.T) {
+	for _, silence := range []time.Duration{time.Millisecond, 3 * time.Second} {
+		withWorkers(t, func(t *testing.T, c *workerCluster) {
+			c.form(1)
+			c.mustProposeAll(c.leader(), "before", 10)
+			c.mustProposeAll(c.leader(), "sleep 1s", 3)
+			time.Sleep(silence)
+			c.mustSucceed(c.offer("cheap", 900, 0, c.leader()))
+		})
+	}
 }

@@ -40,7 +40,7 @@ func StartConcurrent(cfg Config, store SnapshotStore) (*Node, error) {
 	if size := cfg.Raft.SnapshotChunkBytes; size != 0 && size < referenceSize {
 		return nil, fmt.Errorf("SnapshotChunkBytes is %d, and must be at least %d", size, referenceSize)
 	}
-	w := &worker{store: store, applier: applier{machine: cfg.Machine}, sizer: batchSizer{limit: 1},
+	w := &worker{store: store, applier: applier{machine: cfg.Machine},
 		requests: make(chan blockRequest, maxBlockRequests), quit: make(chan struct{})}
 	n, err := newNode(cfg, func() (raft.Stored, error) { return w.loadState(&cfg) })
 	if err != nil {
@@ -96,8 +96,7 @@ type worker struct {
 
 	// Only the worker's goroutine uses these fields.
 	applier
-	batch       []outcome // reused buffer for the entries of one call
-	sizer       batchSizer
+	batch       []outcome                    // reused buffer for the entries of one call
 	readEvicted func() ([]raft.Entry, error) // returns the next entries from storage, up to the index in evicted
 
 	// Only the event loop uses these fields.
@@ -273,11 +272,7 @@ func (w *worker) work() (now time.Duration, hasOutcomes bool) {
 		w.outcomes = append(w.outcomes, outcome{restored: snapshot})
 	case len(w.batch) > 0:
 		w.outcomes = append(w.outcomes, w.batch...)
-		cost := now - began
-		if w.disk != nil {
-			cost = w.sizer.note(len(w.batch), cost)
-		}
-		w.cost.note(cost)
+		w.cost.note(applyCall{len(w.batch), now - began})
 	}
 	w.batch = emptied(w.batch)
 	return now, hasOutcomes
@@ -285,7 +280,8 @@ func (w *worker) work() (now time.Duration, hasOutcomes bool) {
 
 // takeBatch moves entries from the queue to batch: one, or several for a DiskMachine. The caller holds mu.
 func (w *worker) takeBatch() {
-	for bytes := 0; len(w.queue) > 0 && len(w.batch) < w.sizer.limit && bytes < maxBatchBytes; {
+	limit := w.cost.batchLimit()
+	for bytes := 0; len(w.queue) > 0 && len(w.batch) < limit && bytes < maxBatchBytes; {
 		e := &w.queue[0][0]
 		if len(w.batch) > 0 && !continuesBatch(w.batch[len(w.batch)-1].entry, e) {
 			return

@@ -7,17 +7,13 @@ import (
 	"tabraft/raft"
 )
 
-// worker_disk.go: what a worker does differently for a DiskMachine. It resumes at the database's checkpoint, holds back
-// entries until they are durable, and forms batches. disk_machine.go has the reasons.
+// worker_disk.go: what a worker does differently for a DiskMachine. It resumes at the database's checkpoint, and holds
+// back entries until they are durable. disk_machine.go has the reasons, and apply_cost.go sizes the batches.
 
 const (
 	// A batch has at most maxBatch entries, and ends with the entry that exceeds maxBatchBytes.
 	maxBatch      = 1024
 	maxBatchBytes = 4 << 20
-	// A batch should take no longer than batchTime, or than overheadFactor batches of one command if that is more,
-	// because reads and results wait for its end.
-	batchTime      = 50 * time.Millisecond
-	overheadFactor = 4
 	// followerPause is the shortest time between two batches of a follower at which no client waits. Fewer transactions
 	// leave more of the disk to the log, for which the leader's clients do wait.
 	followerPause = 25 * time.Millisecond
@@ -44,6 +40,7 @@ func (w *worker) loadState(cfg *Config) (raft.Stored, error) {
 // attachDatabase completes the start of a node with a DiskMachine, before its event loop runs.
 func (w *worker) attachDatabase() {
 	n, d := w.n, w.disk
+	w.cost.inBatches = true
 	w.pauseTimer = n.cfg.Clock.Timer(n.inbox.wakeLoop)
 	admitted := n.cfg.Admitted
 	n.cfg.Admitted = func(cluster uint64) error {
@@ -154,30 +151,4 @@ func (w *worker) awaitLeader() error {
 	case <-w.quit:
 		return ErrStopped
 	}
-}
-
-// batchSizer limits the entries of a batch, so that batches are large if a transaction is expensive, and small if its
-// commands are.
-type batchSizer struct {
-	limit int
-	// single has the durations of the last two batches of one entry. The shorter one is the overhead of a transaction.
-	single [2]time.Duration
-}
-
-// note records the duration of a batch, and returns the cost per entry that a long backlog would have at least.
-func (s *batchSizer) note(entries int, took time.Duration) time.Duration {
-	if entries == 1 {
-		s.single = [2]time.Duration{took, s.single[0]}
-	}
-	target := max(batchTime, overheadFactor*min(s.single[0], s.single[1]))
-	fitting := int(min(time.Duration(entries)*target/max(took, 1), maxBatch))
-	if took > target {
-		s.limit = max(1, min(fitting, entries/2))
-	} else {
-		s.limit = max(s.limit, fitting)
-	}
-	if took < target*3/4 {
-		return took / maxBatch // a larger batch may take no longer
-	}
-	return took / time.Duration(entries)
 }

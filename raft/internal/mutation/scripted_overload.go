@@ -3,8 +3,9 @@ package main
 // scripted_overload.go: the mutants of the checks that protect a slow state machine.
 
 const (
-	logged = "node/internal/proposal/logged.go"
-	shed   = "node/shed.go"
+	applyCost = "node/apply_cost.go"
+	logged    = "node/internal/proposal/logged.go"
+	shed      = "node/shed.go"
 )
 
 var overloadMutants = []script{
@@ -12,10 +13,10 @@ var overloadMutants = []script{
 		{"no command is refused", shed, "case commands > 1 &&", "case false &&"},
 	}},
 	{"node.TestOverloadByRareSlowCommandsIsRefused", []patch{
-		{"only the latest calls count", shed, "return max(recent, busy)", "return max(recent, 0*busy)"},
+		{"only the latest calls count", applyCost, "(rests[:count]), busy)", "(rests[:count]), 0*busy)"},
 	}},
 	{"node.TestOneLongApplyCausesNoRefusal", []patch{
-		{"the longest call counts", shed, "(sum - longest - second)", "sum"},
+		{"the longest call counts", applyCost, "sum += min(d, limit)", "sum += d + 0*limit"},
 	}},
 	{"node.TestSlowLeaderGetsEachCommandOnce", []patch{
 		{"a committed command is sent again", logged, "p.executed = index", ""},

@@ -1,0 +1,287 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
+)
+
+// loadBounds are the results that a scenario must have.
+type loadBounds struct {
+	goodput float64 // under lasting overload, the least share of the capacity that succeeds
+	late    float64 // under lasting overload, the largest share of the accepted commands that time out
+	refused float64 // the largest share of a light load that is refused
+}
+
+// Nearly all scenarios keep usualBounds, but no rule of admission can promise them. With jitter of 30 %, a few calls in
+// a row can make a machine look a quarter faster than it is, and a server cannot see that another one is ahead of it
+// and accepts commands into its next batch. Refusing earlier would instead waste the capacity at short deadlines.
+var (
+	usualBounds = loadBounds{goodput: 0.70, late: 0.05}
+	worstBounds = loadBounds{goodput: 0.50, late: 0.15, refused: 0.01}
+)
+
+const (
+	// unusualShare of the scenarios may miss usualBounds.
+	unusualShare = 0.04
+	// A light load is served in full one deadline plus recoveryTime after a burst, an overload or a slow period.
+	recoveryTime = 5 * time.Second
+)
+
+// TestRandomLoads draws state machines and loads, and compares what succeeds with what ideal batches would achieve.
+// LOADS sets the number of scenarios, and the subtest's name repeats one.
+func TestRandomLoads(t *testing.T) {
+	tier.Once(t)
+	count := uint64(16)
+	if tier.Enabled("nightly") {
+		count = 500
+	}
+	if text := os.Getenv("LOADS"); text != "" {
+		var err error
+		count, err = strconv.ParseUint(text, 10, 64)
+		must.Succeed(t, err)
+	}
+	worst, first := noResults(), tier.Seed(t)*10_000
+	t.Cleanup(func() {
+		t.Log(worst)
+		if float64(worst.unusual) > 1+unusualShare*float64(count) {
+			t.Errorf("too many of %d scenarios miss %+v", count, usualBounds)
+		}
+	})
+	for seed := first; seed < first+count; seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			withWorkers(t, func(t *testing.T, c *workerCluster) {
+				scenario := drawScenario(seed)
+				worst.add(checkLoad(t, scenario, runLoad(c, scenario, seed)))
+			})
+		})
+	}
+}
+
+// drawnMachine is a state machine that only takes time.
+type drawnMachine struct {
+	speed  *atomic.Pointer[speed]
+	jitter float64
+	random *rand.Rand
+	pause  atomic.Int64 // added to the next call
+}
+
+func (m *drawnMachine) work(commands int) {
+	usual := float64(m.speed.Load().batch(float64(commands)))
+	time.Sleep(time.Duration(usual*(1+m.jitter*(2*m.random.Float64()-1))) + time.Duration(m.pause.Swap(0)))
+}
+
+func (m *drawnMachine) Apply(uint64, []byte) []byte { m.work(1); return nil }
+func (m *drawnMachine) Snapshot() []byte            { return nil }
+func (m *drawnMachine) Restore([]byte) error        { return nil }
+
+type drawnDatabase struct{ *drawnMachine }
+
+func (drawnDatabase) Checkpoint() ([]byte, error) { return nil, nil }
+func (drawnDatabase) Reset() error                { return nil }
+
+func (m drawnDatabase) ApplyBatch(commands []Command, _ []byte) ([][]byte, error) {
+	m.work(len(commands))
+	return make([][]byte, len(commands)), nil
+}
+
+// attempt is a command of a scenario.
+type attempt struct {
+	at      time.Duration // since the scenario's start
+	refused bool
+	late    bool
+}
+
+// runLoad runs a scenario on three servers, and returns the commands of each phase.
+func runLoad(c *workerCluster, s loadScenario, seed uint64) (attempts [][]*attempt) {
+	var now atomic.Pointer[speed]
+	now.Store(&s.phases[0].speed)
+	var machines []*drawnMachine
+	c.launch = func(cfg Config) (*Node, error) {
+		m := &drawnMachine{speed: &now, jitter: s.jitter, random: rand.New(rand.NewPCG(seed, uint64(cfg.ID)))}
+		machines, cfg.Machine = append(machines, m), m
+		if now.Load().onDisk {
+			cfg.Machine = drawnDatabase{m}
+		}
+		return StartConcurrent(cfg, &memorySnapshots{files: map[string][]byte{}})
+	}
+	c.formWithin(3, time.Minute)
+	c.exchangeReports()
+	for _, server := range c.running() {
+		c.propose(server, "opens a session")
+	}
+	var all sync.WaitGroup
+	start, gaps := time.Now(), rand.New(rand.NewPCG(seed, 4))
+	for _, p := range s.phases {
+		now.Store(&p.speed)
+		time.AfterFunc(p.pauseAt, func() { machines[p.servers[0]].pause.Add(int64(p.pause)) })
+		var own []*attempt
+		end := time.Now().Add(p.duration)
+		for p.kind != noLoad && time.Now().Before(end) {
+			a, n := &attempt{at: time.Since(start)}, c.servers[raft.ID(1+p.servers[len(own)%len(p.servers)])].Node
+			own = append(own, a)
+			all.Go(func() {
+				ctx, cancel := context.WithTimeout(c.t.Context(), p.deadline)
+				defer cancel()
+				_, err := n.Propose(ctx, []byte("x"))
+				a.refused = errors.Is(err, ErrOverloaded)
+				a.late = err != nil && !a.refused
+			})
+			time.Sleep(min(time.Until(end), time.Duration((0.5+gaps.Float64())/p.rate*float64(time.Second))))
+		}
+		time.Sleep(time.Until(end))
+		attempts = append(attempts, own)
+	}
+	all.Wait()
+	return attempts
+}
+
+// loadResults has the worst results of some phases.
+type loadResults struct {
+	mu sync.Mutex
+	loadBounds
+	recovery time.Duration // beyond one deadline
+	unusual  int           // the number of scenarios that miss usualBounds
+}
+
+func noResults() *loadResults { return &loadResults{loadBounds: loadBounds{goodput: 1}} }
+
+func (r *loadResults) add(other *loadResults) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.goodput, r.late, r.refused = min(r.goodput, other.goodput), max(r.late, other.late), max(r.refused, other.refused)
+	r.recovery, r.unusual = max(r.recovery, other.recovery), r.unusual+other.unusual
+}
+
+func (r *loadResults) keeps(b loadBounds) bool {
+	return r.goodput >= b.goodput && r.late < b.late && r.refused <= b.refused
+}
+
+func (r *loadResults) String() string {
+	return fmt.Sprintf("under overload, %.0f %% of the capacity succeed and %.1f %% time out; %.1f %% of a light load "+
+		"fail; service is back after a deadline plus %v; %d scenarios are unusual",
+		100*r.goodput, 100*r.late, 100*r.refused, r.recovery.Round(time.Millisecond), r.unusual)
+}
+
+// period is a time in which commands start.
+type period struct{ from, to time.Duration }
+
+func (p period) has(at time.Duration) bool { return p.from <= at && at < p.to }
+
+func checkLoad(t *testing.T, s loadScenario, attempts [][]*attempt) *loadResults {
+	results := noResults()
+	unknown, recoveries := s.exemptions(slices.Concat(attempts...))
+	for i, p := range s.phases {
+		known := slices.DeleteFunc(slices.Clone(attempts[i]), func(a *attempt) bool {
+			// A pause or a change of speed also delays the commands that are in flight when it begins.
+			return slices.ContainsFunc(unknown, func(u period) bool { return u.from < a.at+p.deadline && a.at < u.to })
+		})
+		switch p.kind {
+		case overLoad:
+			results.add(overloadResults(p, known))
+		case lightLoad:
+			results.add(lightLoadResults(known, recoveries))
+		}
+	}
+	if !results.keeps(usualBounds) {
+		results.unusual = 1
+		t.Logf("%v, with jitter of %.2f in these phases:", results, s.jitter)
+		for _, p := range s.phases {
+			t.Log(p)
+		}
+	}
+	if !results.keeps(worstBounds) {
+		t.Errorf("the scenario misses %+v", worstBounds)
+	}
+	return results
+}
+
+// exemptions returns the periods in which the servers pay for a cost that they could not know, and those in which they
+// may be recovering from a burst, an overload or a slow period.
+func (s loadScenario) exemptions(attempts []*attempt) (unknown, recoveries []period) {
+	var start time.Duration
+	var hasSeenLoad, hasSeenCost bool
+	for i, p := range s.phases {
+		before, isHeavy := s.phases[max(0, i-1)], p.kind == burstLoad || p.kind == overLoad
+		hasSeenLoad = hasSeenLoad && p.speed == before.speed
+		// Only large batches show what a command adds to a transaction, so a database's first heavy load is news, too.
+		hasSeenCost = hasSeenCost && p.each == before.each
+		if !hasSeenLoad || isHeavy && p.onDisk && !hasSeenCost {
+			learning := period{start - before.deadline, start + p.deadline}
+			unknown = append(unknown, period{start, max(learning.to, start+p.timeForAccepted(attempts, learning))})
+			recoveries = append(recoveries, period{start, start + before.deadline + recoveryTime})
+		}
+		if p.pause > 0 {
+			pause := period{start + p.pauseAt, start + p.pauseAt + p.pause + p.deadline}
+			unknown, recoveries = append(unknown, pause), append(recoveries, period{pause.from, pause.to + recoveryTime})
+		}
+		start += p.duration
+		hasSeenLoad = hasSeenLoad || p.kind != noLoad
+		if isHeavy {
+			recoveries = append(recoveries, period{start, start + p.deadline + recoveryTime})
+			hasSeenCost = true
+		}
+	}
+	return unknown, recoveries
+}
+
+// timeForAccepted returns how long the commands that were accepted in a period take, because they cannot be taken back.
+func (p loadPhase) timeForAccepted(attempts []*attempt, in period) time.Duration {
+	accepted := 0.0
+	for _, a := range attempts {
+		if in.has(a.at) && !a.refused {
+			accepted++
+		}
+	}
+	return time.Duration(accepted / (usualBounds.goodput * p.capacity(p.deadline)) * float64(time.Second))
+}
+
+func overloadResults(p loadPhase, known []*attempt) *loadResults {
+	r := noResults()
+	if float64(len(known)) < 0.4*p.rate*p.duration.Seconds() {
+		return r // too little of the overload is left to call it lasting
+	}
+	var succeeded, late float64
+	for _, a := range known {
+		if a.late {
+			late++
+		} else if !a.refused {
+			succeeded++
+		}
+	}
+	ideal := float64(len(known)) * min(1, p.capacity(p.deadline)/p.rate)
+	r.goodput, r.late = succeeded/ideal, late/max(1, late+succeeded)
+	return r
+}
+
+// lightLoadResults counts each command that fails outside a recovery as refused, also if it has timed out.
+func lightLoadResults(known []*attempt, recoveries []period) *loadResults {
+	r := noResults()
+	for _, a := range known {
+		if !a.refused && !a.late {
+			continue
+		}
+		covering := slices.DeleteFunc(slices.Clone(recoveries), func(recovery period) bool { return !recovery.has(a.at) })
+		if len(covering) == 0 {
+			r.refused += 1 / float64(len(known))
+			continue
+		}
+		latest := slices.MaxFunc(covering, func(a, b period) int { return cmp.Compare(a.to, b.to) })
+		r.recovery = max(r.recovery, a.at-(latest.to-recoveryTime))
+	}
+	return r
+}
