@@ -8,6 +8,8 @@ import (
 	"io"
 	"io/fs"
 	"math/rand/v2"
+	"reflect"
+	"strings"
 	"sync/atomic"
 
 	"tabraft/raft"
@@ -36,6 +38,8 @@ import (
 //
 // Restore and Reset need not be atomic, and may keep, delete or replace the checkpoint. A large state should also be a
 // Streamer. An Upgrader must store its version in the database, and may get the same call again after a crash.
+//
+// A server does not start with a machine that has this ApplyBatch, but lacks one of the other methods.
 type DiskMachine interface {
 	// ApplyBatch applies commands in order, as Apply would, and returns one result for each. It must store their
 	// effects and the checkpoint in one atomic transaction, also if there are no commands. A crash may lose the latest
@@ -53,6 +57,32 @@ type Command struct {
 	Data  []byte
 }
 
+// diskMachineOf returns a state machine as a DiskMachine, or nil if it keeps its state in memory. It fails if the
+// machine has DiskMachine's ApplyBatch and yet is none, because Apply would then get what is meant for a database.
+func diskMachineOf(machine StateMachine) (DiskMachine, error) {
+	type batcher interface {
+		ApplyBatch([]Command, []byte) ([][]byte, error)
+	}
+	if m, ok := machine.(DiskMachine); ok || machine == nil {
+		return m, nil
+	}
+	pointer := reflect.PointerTo(reflect.TypeOf(machine))
+	if pointer.Implements(reflect.TypeFor[DiskMachine]()) {
+		return nil, fmt.Errorf("%w: only %v has all of its methods, so pass a pointer", errNoDiskMachine, pointer)
+	}
+	if _, ok := machine.(batcher); !ok && !pointer.Implements(reflect.TypeFor[batcher]()) {
+		return nil, nil
+	}
+	var missing []string
+	if _, ok := machine.(interface{ Checkpoint() ([]byte, error) }); !ok {
+		missing = append(missing, "`Checkpoint() ([]byte, error)`")
+	}
+	if _, ok := machine.(interface{ Reset() error }); !ok {
+		missing = append(missing, "`Reset() error`")
+	}
+	return nil, fmt.Errorf("%w: add %s to %T", errNoDiskMachine, strings.Join(missing, " and "), machine)
+}
+
 // Reasons to rebuild a database.
 var (
 	errNoCheckpoint  = errors.New("it is empty, or has no checkpoint")
@@ -64,8 +94,9 @@ var (
 		"machine returns the bytes that it got, or move the database away to have it rebuilt")
 	errForeignDatabase = errors.New("the database belongs to another cluster, and may be the last copy of its data: " +
 		"correct the path, or move the database away and keep it, because the new one gets only this cluster's data")
-	errUsedDatabase = errors.New("the state machine must have a new database, because its state would be replaced")
-	errDiskInline   = errors.New("a DiskMachine needs package server or node.StartConcurrent")
+	errNoDiskMachine = errors.New("the state machine has ApplyBatch, but is no node.DiskMachine")
+	errUsedDatabase  = errors.New("the state machine must have a new database, because its state would be replaced")
+	errDiskInline    = errors.New("a DiskMachine needs package server or node.StartConcurrent")
 )
 
 // checkpoint is what a database stores with each transaction. Its encoding is the numbers as unsigned varints, in the
@@ -296,9 +327,9 @@ func (d *database) claim(c claim) error {
 // scratchDatabase returns the database of a state machine for Replay, or nil if it has none. Replay also applies
 // uncommitted entries, so it must not get the database of a server.
 func scratchDatabase(machine StateMachine) (*database, error) {
-	m, ok := machine.(DiskMachine)
-	if !ok {
-		return nil, nil
+	m, err := diskMachineOf(machine)
+	if m == nil {
+		return nil, err
 	}
 	encoded, err := m.Checkpoint()
 	if err == nil && len(encoded) > 0 {

@@ -21,9 +21,12 @@ const (
 
 // loadState loads the stored state, and opens the database of a DiskMachine.
 func (w *worker) loadState(cfg *Config) (raft.Stored, error) {
+	m, err := diskMachineOf(cfg.Machine)
+	if err != nil {
+		return raft.Stored{}, err
+	}
 	st, err := w.loadLog(cfg.Storage)
-	m, onDisk := cfg.Machine.(DiskMachine)
-	if err != nil || !onDisk {
+	if err != nil || m == nil {
 		return st, err
 	}
 	if w.disk, err = openDatabase(m, w.store, cfg.Cluster, &st); err != nil {
