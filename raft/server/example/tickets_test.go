@@ -181,3 +181,25 @@ func TestManualShowsTheTickets(t *testing.T) {
 		}
 	}
 }
+
+// The directories and databases are those of f66aaab1, after all three servers were killed.
+func TestReleasedTicketsResumeWithoutARebuild(t *testing.T) {
+	tier.Lab(t)
+	c := newTicketCluster(t)
+	unpack := exec.Command("tar", "-xzf", "testdata/f66aaab1/tickets.tar.gz", "-C", c.dir)
+	if out, err := unpack.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	for id := 1; id <= 3; id++ {
+		c.start(id, 3)
+	}
+	for id := 1; id <= 3; id++ {
+		for number := 1; number <= 50; number++ {
+			c.want(id, fmt.Sprint("name", number), strconv.Itoa(number))
+		}
+		c.want(id, "Zoë", "131")
+	}
+	if log := c.logged(); strings.Count(log, "resuming with the database") != 3 || strings.Contains(log, "rebuilt") {
+		t.Error("not every server has resumed")
+	}
+}
