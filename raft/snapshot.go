@@ -33,6 +33,14 @@ func (c *Core) CompactExternal(index uint64, reference []byte) error {
 	return c.compact(index, reference, true)
 }
 
+// ReplaceExternal gives the latest snapshot, which must be external, another reference to the same state. It is for a
+// driver that has written the state again, because its first copy was damaged.
+func (c *Core) ReplaceExternal(reference []byte) {
+	s := *c.snapshot
+	s.Data = reference
+	c.useSnapshot(&s)
+}
+
 func (c *Core) compact(index uint64, data []byte, external bool) error {
 	switch {
 	case index > c.lastApplied:

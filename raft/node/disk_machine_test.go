@@ -590,3 +590,91 @@ func TestFollowerCollectsLargerBatchesOnlyWhileNoClientWaits(t *testing.T) {
 		}
 	})
 }
+
+// These machines have some of the methods of a DiskMachine.
+type (
+	withBatches        struct{ *list }
+	withoutReset       struct{ withBatches }
+	withoutCheckpoint  struct{ withBatches }
+	withOtherReset     struct{ withoutReset }
+	withPointerMethods struct{ withoutReset }
+	withOtherBatches   struct{ *list }
+)
+
+func (withBatches) ApplyBatch([]Command, []byte) ([][]byte, error) { return nil, nil }
+func (withoutReset) Checkpoint() ([]byte, error)                   { return nil, nil }
+func (withoutCheckpoint) Reset() error                             { return nil }
+func (withOtherReset) Reset()                                      {}
+func (*withPointerMethods) Reset() error                           { return nil }
+func (withOtherBatches) ApplyBatch([]*raft.Entry) []any            { return nil } // in the manner of hashicorp/raft
+
+func TestMachineWithAPartOfADiskMachineDoesNotStart(t *testing.T) {
+	withWorkers(t, func(t *testing.T, c *workerCluster) {
+		c.form(1)
+		s, store := c.servers[1], c.stores[1]
+		cfg := s.cfg
+		s.crash()
+		for _, test := range []struct {
+			machine StateMachine
+			want    string
+		}{
+			{withBatches{}, "add `Checkpoint() ([]byte, error)` and `Reset() error` to node.withBatches"},
+			{withoutReset{}, "add `Reset() error` to"},
+			{&withoutCheckpoint{}, "add `Checkpoint() ([]byte, error)` to"},
+			{withOtherReset{}, "add `Reset() error` to"},
+			{withPointerMethods{}, "pass a pointer"},
+		} {
+			cfg.Machine = test.machine
+			_, concurrent := StartConcurrent(cfg, store)
+			_, replay := Replay(s.storage, store, test.machine)
+			errs := []error{concurrent, replay}
+			if canBootstrap {
+				_, inline := Start(cfg)
+				errs = append(errs, inline)
+			}
+			for _, err := range errs {
+				if err == nil || !strings.Contains(err.Error(), test.want) {
+					t.Errorf("%T starts with %v, want %q", test.machine, err, test.want)
+				}
+			}
+		}
+		cfg.Machine = withOtherBatches{&list{shared: c.history}}
+		n, err := StartConcurrent(cfg, store)
+		must.Succeed(t, err)
+		defer n.Stop()
+		if r, err := n.Propose(t.Context(), []byte("a")); err != nil || !strings.HasSuffix(string(r.Value), ":a") {
+			t.Errorf("with an ApplyBatch of other types, Apply returns %q, %v", r.Value, err)
+		}
+	})
+}
+
+// Server 2 is gone and server 3 is behind, so nothing commits until server 3 has a snapshot.
+func TestLeaderReplacesItsDamagedSnapshotFromTheDatabase(t *testing.T) {
+	for name, damage := range snapshotDamages {
+		for _, since := range [][]string{nil, {"after the snapshot"}} {
+			t.Run(fmt.Sprint(name, since), func(t *testing.T) {
+				withDatabases(t, 3, func(t *testing.T, c *diskCluster) {
+					s, store := c.servers[1], c.stores[1]
+					c.servers[3].crash()
+					for i := range 1 + defaults.RetainedBytes/100_000 {
+						c.write(fmt.Sprint(i, strings.Repeat("x", 100_000)))
+					}
+					c.mustSnapshot(s)
+					want := c.write(since...).Commands
+					time.Sleep(2 * commitPause)
+					s.crash()
+					c.servers[2].crash()
+					store.change(func() { damage(store.files, slices.Min(slices.Collect(maps.Keys(store.files)))) })
+					c.start(1)
+					c.start(3)
+					if got := c.awaitAgreement(); !slices.Equal(got, want) || c.machines[1].replaced > 0 {
+						t.Fatalf("%d of %d commands are applied", len(got), len(want))
+					}
+					s.crash()
+					c.files[1] = nil
+					c.mustStartWith(errNoCheckpoint, want...) // from the new snapshot
+				})
+			})
+		}
+	}
+}

@@ -181,7 +181,7 @@ func (f *fetch) expects(b wire.Block) bool {
 	return sameFile && b.Number == f.received && f.received < f.written+fetchWindow
 }
 
-// serveBlocks reads the blocks that followers request. A server whose own file is damaged stops.
+// serveBlocks reads the blocks that followers request.
 func (w *worker) serveBlocks() {
 	n, buffer := w.n, make([]byte, blockSize+crcSize)
 	for {
@@ -218,10 +218,16 @@ func (w *worker) isCurrent(b wire.Block) bool {
 	return err == nil && ref.index == b.Index && ref.sum == b.Sum && b.Number < ref.blocks()
 }
 
+// blockFailed handles a block of the latest snapshot that cannot be read. If the file is damaged, a DiskMachine has
+// the state for a new one. Any other server stops, because it could not start again with that file.
 func (w *worker) blockFailed(ref reference, err error) {
-	if errors.Is(err, errDamaged) || errors.Is(err, fs.ErrNotExist) {
-		w.n.end(unreadableSnapshotError(ref, err))
-	} else { // too many open files, for example
+	switch isDamaged := errors.Is(err, errDamaged) || errors.Is(err, fs.ErrNotExist); {
+	case !isDamaged: // too many open files, for example
 		w.n.snapshotFailed(fmt.Errorf("sending %s: %w", ref.name(), err))
+	case w.disk == nil:
+		w.n.end(unreadableSnapshotError(ref, err))
+	case !w.hasDamagedSnapshot():
+		w.damaged = ref.index
+		w.n.snapshotFailed(fmt.Errorf("cannot read %s, so a new one is made from the database: %w", ref.name(), err))
 	}
 }

@@ -118,6 +118,7 @@ type worker struct {
 	pruned       uint64         // files of snapshots before this index are removed
 	takenAt      time.Duration  // when the last snapshot was finished
 	takeAgain    time.Duration  // the earliest time to retry a failed snapshot
+	damaged      uint64         // the index of a snapshot whose file must be replaced, or 0
 	steps        []uint64       // applied indexes that are not evicted yet: see evict.go
 	stepBytes    int            // bytes applied since the last index in steps
 	fetch        *fetch         // the download of the leader's snapshot, if any

@@ -68,11 +68,14 @@ func (w *worker) attachDatabase() {
 	}
 }
 
-// skipSnapshot does the bookkeeping for the stored snapshot, which the database already has.
-func (w *worker) skipSnapshot(p *pendingRestore) {
-	p.close()
+// skipSnapshot does the bookkeeping for the stored snapshot, which the database already has. It does not open the file,
+// because a damaged or missing one can be replaced when a follower needs it.
+func (w *worker) skipSnapshot(stored *raft.Snapshot) {
 	n, s := w.n, &w.n.snapshots
-	n.applied, s.index, s.size = p.Index, p.Index, int(p.size)
+	n.applied, s.index, s.size = stored.Index, stored.Index, len(stored.Data)
+	if ref, err := decodeReference(stored.Index, stored.Data); stored.External && err == nil {
+		s.size = int(ref.size)
+	}
 	n.planSnapshot(s.size)
 	s.applied = int(w.disk.logBytes.Load())
 }

@@ -46,10 +46,15 @@ func (w *worker) snapshotIfDue(now time.Duration) {
 	switch {
 	case w.taking, w.n.applied < w.evicted: // the core cannot compact at an entry that was left in storage
 	case slices.ContainsFunc(s.waiting, func(q snapshotWaiter) bool { return q.index > s.index }),
-		now >= w.takeAgain && w.n.core.NeedsSnapshot(),
+		now >= w.takeAgain && (w.n.core.NeedsSnapshot() || w.hasDamagedSnapshot()),
 		w.n.cfg.SnapshotBytes >= 0 && s.applied >= s.due && !w.postponesSnapshot(now):
 		w.snapshot()
 	}
+}
+
+// hasDamagedSnapshot reports whether the file of the latest snapshot is known to be damaged.
+func (w *worker) hasDamagedSnapshot() bool {
+	return w.damaged > 0 && w.damaged == w.n.core.SnapshotIndex()
 }
 
 // postponesSnapshot reports whether a snapshot that is due should wait. A leader keeps its log for a follower that is
@@ -113,9 +118,13 @@ func (w *worker) snapshot() {
 func (w *worker) compact(index uint64, data []byte, external bool, size, covered int, err error) {
 	n, s := w.n, &w.n.snapshots
 	w.taking, w.takenAt = false, n.now()
-	if err == nil && external {
+	switch {
+	case err != nil:
+	case external && w.hasDamagedSnapshot() && index == w.damaged: // nothing was applied since
+		n.core.ReplaceExternal(data)
+	case external:
 		err = n.core.CompactExternal(index, data)
-	} else if err == nil {
+	default:
 		err = n.core.Compact(index, data)
 	}
 	switch {
@@ -127,6 +136,9 @@ func (w *worker) compact(index uint64, data []byte, external bool, size, covered
 		n.planSnapshot(max(min(2*s.due, maxBacklog), size/4))
 		w.takeAgain = n.now() + retryPause
 	default:
+		if w.damaged > 0 { // if the disk damages every file, snapshots must not follow each other without a pause
+			w.damaged, w.takeAgain = 0, n.now()+retryPause
+		}
 		since := max(0, s.applied-covered)
 		n.compacted(index, size)
 		n.planSnapshot(size)
@@ -145,19 +157,18 @@ func (w *worker) prune() {
 
 // restore takes a snapshot for the state machine, from storage or from the leader.
 func (w *worker) restore(s *raft.Snapshot) {
-	p, err := openSnapshot(w.store, s)
-	if err != nil {
-		w.n.end(err)
-		return
-	}
 	w.seenTerm, w.plainSeen, w.sessionsSeen = s.Term, true, s.External || s.Index < w.evicted
 	w.committed, w.restoredTo, w.ownQueued = s.Index, s.Index, 0
 	w.publishDemand()
-	switch {
+	if s.Index <= w.resumedAt {
+		w.skipSnapshot(s)
+		return
+	}
+	switch p, err := openSnapshot(w.store, s); {
+	case err != nil:
+		w.n.end(err)
 	case w.disk == nil:
 		w.enqueueSnapshot(p)
-	case s.Index <= w.resumedAt:
-		w.skipSnapshot(p)
 	default:
 		w.unsavedSnapshot.close()
 		w.unsavedSnapshot, w.unsaved = p, nil

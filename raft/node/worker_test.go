@@ -236,14 +236,16 @@ func TestStreamerLogIsEvictedFromMemory(t *testing.T) {
 	})
 }
 
+var snapshotDamages = map[string]func(files map[string][]byte, name string){
+	"a flipped bit":   func(files map[string][]byte, name string) { files[name][3*blockSize] ^= 1 },
+	"cut in a block":  func(files map[string][]byte, name string) { files[name] = files[name][:blockSize+100] },
+	"cut after one":   func(files map[string][]byte, name string) { files[name] = files[name][:blockSize+crcSize] },
+	"no file anymore": func(files map[string][]byte, name string) { delete(files, name) },
+}
+
 func TestDamagedSnapshotStopsItsServer(t *testing.T) {
 	tier.Once(t)
-	for name, damage := range map[string]func(files map[string][]byte, name string){
-		"a flipped bit":   func(files map[string][]byte, name string) { files[name][3*blockSize] ^= 1 },
-		"cut in a block":  func(files map[string][]byte, name string) { files[name] = files[name][:blockSize+100] },
-		"cut after one":   func(files map[string][]byte, name string) { files[name] = files[name][:blockSize+crcSize] },
-		"no file anymore": func(files map[string][]byte, name string) { delete(files, name) },
-	} {
+	for name, damage := range snapshotDamages {
 		t.Run(name, func(t *testing.T) {
 			withWorkers(t, func(t *testing.T, c *workerCluster) {
 				c.three()

@@ -12,7 +12,7 @@ const (
 var diskMutants = []script{
 	{"node.TestRestartResumesWithoutRestoringOrRepeating", []patch{
 		{"a start repeats applied entries", workerDisk, "entries[0].Index <= w.resumedAt", "false"},
-		{"a start restores the snapshot", "node/worker_snapshot.go", "case s.Index <= w.resumedAt:", "case false:"},
+		{"a start restores the snapshot", "node/worker_snapshot.go", "if s.Index <= w.resumedAt {", "if false {"},
 		{"a batch without commands stores no checkpoint", applier, "results, err := d.commit(a, d.batch)",
 			"if len(d.batch) == 0 {\nreturn nil\n}\nresults, err := d.commit(a, d.batch)"},
 	}},
