@@ -69,12 +69,20 @@ var diskMutants = []script{
 	{"node.TestRestartsDoNotPostponeTheSnapshot", []patch{
 		{"a start forgets the length of the log", workerDisk, "d.logBytes.Store(d.found.logBytes)", ""},
 	}},
+	{"node.TestMachineWithAPartOfADiskMachineDoesNotStart", []patch{
+		{"an incomplete DiskMachine runs in memory", diskMachine, "machine.(batcher); !ok &&", "machine.(batcher); ok ||"},
+	}},
+	{"node.TestLeaderReplacesItsDamagedSnapshotFromTheDatabase", []patch{
+		{"a damaged snapshot stays", "node/fetch.go", "w.damaged = ref.index", ""},
+		{"a snapshot is not written again at its index", "node/worker_snapshot.go", "n.core.ReplaceExternal(data)",
+			"err = raft.ErrCompacted"},
+	}},
 	{"node.TestMissingResultsStopTheServer", []patch{
 		{"results are not counted", diskMachine, "len(results) != len(commands)", "false"},
 	}},
 	{"node.TestOnlyAWorkerOrAReplayIntoANewDatabaseTakesADiskMachine", []patch{
 		{"a replay changes a server's database", diskMachine, "err = errUsedDatabase", ""},
-		{"Start repeats the log on a database", "node/loop.go", "return nil, errDiskInline", ""},
+		{"Start repeats the log on a database", "node/loop.go", "m != nil || err != nil {", "m != nil && err != nil {"},
 	}},
 	{"node/wal.TestDamagedBookmarkOrCopiedDirectoryIsReadWhole", []patch{
 		{"a bookmark has no checksum", bookmark, "if !intact || ", "if !intact && false || "},
