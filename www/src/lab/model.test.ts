@@ -306,6 +306,16 @@ test("a class learns of a failed test, a wrong case and a compile error, until t
   assert.equal(await failureWith("yes"), undefined);
 });
 
+test("a class no longer learns of a failure of older code once other tests have run", async () => {
+  const { model } = setUp(({ test }) => (test === "First2A" ? failed("vote-refused") : { verdict: "passed" }));
+  await model.runs.runPart();
+  model.files.write("election.go", given[0]!.text.replace("false", "true"));
+  assert.equal(failureOf(model)?.title, "First fails");
+  model.gaps.go(2);
+  await model.runs.runPart();
+  assert.equal(failureOf(model), undefined);
+});
+
 test("a class does not learn of a failed test of a gap that the student has not reached", async () => {
   const { model } = setUp(({ test }) => (test === "Third2B" ? failed("not-committed") : { verdict: "passed" }));
   model.gaps.go(2);

@@ -35,8 +35,14 @@ export class Person {
   readonly done = new Set<string>();
   /** When the person last finished something new, or went elsewhere. */
   movedAt = now;
+  /** The move before that. The board still counts from it while the tests run, or a page loads. */
+  movedBefore = now;
 
   constructor(readonly name: string) {}
+
+  move(): void {
+    if (this.movedAt !== now) [this.movedBefore, this.movedAt] = [this.movedAt, now];
+  }
 }
 
 /** The work that belongs to a browser. */
@@ -49,6 +55,8 @@ class Work {
   typo: { may: number; must: number } | undefined;
   /** The failures that the board may show while the code compiles. */
   failures: Row["failure"][] = ["none"];
+  /** The answers with which a test has last failed. */
+  failedWith = "";
 }
 
 export class Seat {
@@ -114,7 +122,7 @@ export class Seat {
 
   /** Notes that the class has come back from the lab. */
   endLab(): void {
-    if (!this.device.isLaptop && this.#person) this.#person.movedAt = now;
+    if (!this.device.isLaptop && this.#person) this.#person.move();
   }
 
   #canDo(place: string): boolean {
@@ -155,9 +163,11 @@ export class Seat {
     if (isOtherPage) this.#closePage();
     this.#place = place;
     if (isOtherPage) this.#loadPage();
-    this.#person.movedAt = now;
+    this.#person.move();
     // A failed test may or may not concern the new place.
-    if (this.#work.failures.includes("failed test")) this.#work.failures.push("none");
+    const { failures, failedWith, answers } = this.#work;
+    if (failures.includes("failed test")) failures.push("none");
+    else if (failures.includes("none") && failedWith === answers.join()) failures.push("failed test");
   }
 
   /** A typo that has not reached the board yet gets its half minute again in the next page. */
@@ -214,12 +224,13 @@ export class Seat {
     const tested = gapNumbers.filter((gap) => partOfGap(gap) === partOfGap(current) && isBegun(gap));
     for (const gap of gapNumbers) this.#finish(`gap ${gap}`, answers[gap - 1] === "right");
     for (const gap of tested) this.#finish(`test ${gap}`, passes(gap));
+    if (!tested.every(passes)) work.failedWith = answers.join();
     work.failures = [answers.includes("wrong") ? "wrong case" : tested.every(passes) ? "none" : "failed test"];
   }
 
   #finish(what: string, isDone: boolean): void {
     if (!isDone) return void this.#work.done.delete(what);
-    if (!this.#person.done.has(what)) this.#person.movedAt = now;
+    if (!this.#person.done.has(what)) this.#person.move();
     this.#work.done.add(what);
     this.#person.done.add(what);
   }
@@ -245,8 +256,10 @@ export class Seat {
     return now < typo.must ? ["compile error", ...failures] : ["compile error"];
   }
 
-  #stuck({ done, movedAt }: Person, isFailing: boolean): boolean[] {
+  #stuck({ done, movedAt, movedBefore }: Person, isFailing: boolean): boolean[] {
     const { isPaused, resumedAt, sentAt } = this.orders;
+    const isMoveOnItsWay = now - movedAt < 5 * second;
+    if (isMoveOnItsWay && now - movedBefore >= 5 * minute) return [false, true];
     if (isPaused || (done.has(this.#place) && !isFailing)) return [false];
     // The board may count a phone's time from any command, because it does not know what the previous one was.
     const starts = this.device.isLaptop ? [movedAt] : [movedAt, Math.max(movedAt, sentAt)];

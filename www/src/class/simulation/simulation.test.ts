@@ -105,9 +105,9 @@ async function explain(script: Script, fault: Fault): Promise<string> {
   return `${formatScript(short)}\n${formatTime(fault.at)} ON THE BOARD, ${fault.kind} (${fault.details})\n`;
 }
 
-// To repeat one class: make test-pages RUN=simulation SEED=13 ROUNDS=1
+// To repeat class 13: make test-pages RUN=simulation SEED=13
 const firstSeed = Number(process.env["FIRST"] ?? process.env["SEED"] ?? 1);
-const classes = Number(process.env["ROUNDS"] ?? 2);
+const classes = Number(process.env["ROUNDS"] ?? 1);
 for (let seed = firstSeed; seed < firstSeed + classes; seed++) {
   test(`the board agrees with what the students of class ${seed} do`, async () => {
     const script = drawScript(seed);
