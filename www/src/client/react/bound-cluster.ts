@@ -2,8 +2,8 @@
 
 import type { Definition, Machine, Tabraft } from "tabraft";
 import type { Binding } from "./binding";
+import { hasLeft } from "./dispatch";
 import { hold, isOpen } from "./resources";
-import { hasLeft } from "./sources";
 
 type Methods = Record<string, (...args: unknown[]) => unknown>;
 

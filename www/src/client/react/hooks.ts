@@ -12,8 +12,9 @@ import { failure } from "../store";
 import { Address, addressOf } from "./address";
 import { RoomChanges, useBinding, useCommitEffect, type Routing } from "./binding";
 import { boundCluster } from "./bound-cluster";
+import { dispatcher } from "./dispatch";
 import { nothing, useView } from "./resources";
-import { dispatcher, idOf, machineSource, roomSource, watchSource, type RoomSource } from "./sources";
+import { idOf, machineSource, roomSource, watchSource, type RoomSource } from "./sources";
 import { tabRoom } from "./tab-room";
 
 /** The status of a machine. Until this page has joined, `cluster` is undefined and `device` is empty. */
