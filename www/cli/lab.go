@@ -102,8 +102,8 @@ runs all of them a hundred times on all cores.
 
 // discloseFlag adds the flag -disclose, which limits the details that students see.
 func discloseFlag(flags *flag.FlagSet, plan *disclosure.Plan) {
-	flags.Func("disclose", "how much students see: result, seed, diagram, rule or everything, each including those "+
-		"before it; a level can start on a `date`: result,diagram:2027-02-10,everything:2027-02-17",
+	flags.Func("disclose", "the `level` of detail that students see: result, seed, diagram, rule or everything, each "+
+		"including those before it; a level can start on a date: result,diagram:2027-02-10,everything:2027-02-17",
 		func(text string) (err error) {
 			*plan, err = disclosure.Parse(text, time.Local)
 			return err

@@ -72,7 +72,7 @@ func labGrade(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 	flags.StringVar(&f.results, "results", "",
 		"grade the folder as one submission, and write the result to this `file` for Gradescope or Classroom 50")
 	flags.DurationVar(&f.time, "time", grade.GradescopeTime,
-		"`time` limit per submission, for -gradescope and -results")
+		"time limit per submission, such as 20m, for -gradescope and -results")
 	discloseFlag(flags, &f.disclose)
 	flags.StringVar(&f.lab, "lab", localLab,
 		"`URL` of the browser lab, for the links that reproduce a run")

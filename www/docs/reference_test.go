@@ -44,8 +44,16 @@ Every flag can also be set in the environment, such as TABRAFT_TLS_CERT for -tls
 1 on failure and 2 for a wrong command line. The Makefile's targets are listed by make help.
 `
 	page = regexp.MustCompile(`TABRAFT_\w+|-tls-cert|make help`).ReplaceAllString(page, "`$0`")
-	return processors.ReplaceAllString(page+describe(t), "$1(default: one per processor)")
+	return processors.ReplaceAllString(page+describe(t), "$1(default: one per processor)") + versionSection
 }
+
+// versionSection describes the only command that has no flags, and so no help of its own.
+const versionSection = `
+## tabraft version
+
+Prints the version, the commit that the program was built from, and the version of Go. See also
+[Upgrade](../operate/upgrade.md#find-your-version).
+`
 
 // describe turns the help text of a command, or of all its subcommands, into Markdown.
 func describe(t *testing.T, command ...string) (page string) {
