@@ -104,6 +104,27 @@ func (c code) constants(file string) (constants []row) {
 	return constants
 }
 
+// fields returns the JSON fields of a struct, including those of embedded structs. Each must have a comment.
+func (c code) fields(t *testing.T, name string) (fields []row) {
+	t.Helper()
+	for _, f := range c.types[name].Type.(*ast.StructType).Fields.List {
+		if f.Names == nil {
+			fields = append(fields, c.fields(t, f.Type.(*ast.Ident).Name)...)
+			continue
+		}
+		m := c.member(f)
+		if m.name == "" {
+			continue
+		}
+		if m.text == "" {
+			t.Errorf("%s.%s needs a comment, for the manual", name, f.Names[0])
+		}
+		m.name = strings.TrimSuffix(m.name, "?")
+		fields = append(fields, m)
+	}
+	return fields
+}
+
 // interfaceOf returns the TypeScript interface for a struct, or "" if there is no such struct.
 func (c code) interfaceOf(name string) string {
 	spec := c.types[name]

@@ -16,11 +16,16 @@ import (
 type Cause string
 
 const (
-	causeNetwork      Cause = "network"      // no other device is connected, and the network is to blame
-	causeDisconnected Cause = "disconnected" // the connections were lost, and either end may be to blame
-	causeOtherTab     Cause = "other-tab"    // a tab of this browser has a needed server, and does not answer
-	causeAlone        Cause = "alone"        // nobody is there who could admit this server
-	causePaused       Cause = "paused"       // the room lacks voters
+	// No other device is connected, and this device's network is to blame.
+	causeNetwork Cause = "network"
+	// The connections to the other devices were lost, and either end may be to blame.
+	causeDisconnected Cause = "disconnected"
+	// A tab of this browser has a server that the room needs, and does not answer.
+	causeOtherTab Cause = "other-tab"
+	// Nobody is there who could admit this server.
+	causeAlone Cause = "alone"
+	// The room lacks voters.
+	causePaused Cause = "paused"
 )
 
 // disconnectedAfter is how long a server must be without a leader before lost connections count as a cause. It is

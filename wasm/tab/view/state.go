@@ -21,20 +21,25 @@ const (
 
 // Standing is a server's role and the state of its log. Servers report it to one another.
 type Standing struct {
+	// The server's role, such as "leader", "follower" or "candidate".
 	Role string `json:"role"` // Role
 	// True if the server's tab is in the background.
 	Hidden bool `json:"hidden"`
 	// If the server's own tab is closed, the id of the server whose tab hosts it. Otherwise empty.
 	Host raft.ID `json:"host"`
-	Term uint64  `json:"term"`
+	// The server's current term.
+	Term uint64 `json:"term"`
 	// Id of the leader that it knows; empty if it knows no leader.
 	Leader raft.ID `json:"leader"`
 	// Id of the server that it voted for in its term; empty if it has not voted.
 	VotedFor raft.ID `json:"votedFor"`
-	// Indexes of the last committed, applied, appended and durable entry.
-	CommitIndex  uint64 `json:"commitIndex"`
-	LastApplied  uint64 `json:"lastApplied"`
-	LastIndex    uint64 `json:"lastIndex"`
+	// Index of the last entry that it knows to be committed.
+	CommitIndex uint64 `json:"commitIndex"`
+	// Index of the last entry that it has applied.
+	LastApplied uint64 `json:"lastApplied"`
+	// Index of the last entry in its log.
+	LastIndex uint64 `json:"lastIndex"`
+	// Index of the last entry that it has flushed to storage.
 	DurableIndex uint64 `json:"durableIndex"`
 	// Index of the last entry in its snapshot; 0 without a snapshot. The log may still have the newest
 	// of these entries, for servers that are a little behind.
@@ -44,8 +49,10 @@ type Standing struct {
 // State is the state of a server at one moment. The object never changes.
 type State struct {
 	Standing
-	ID   raft.ID `json:"id"`
-	Name string  `json:"name"`
+	// Id of this server.
+	ID raft.ID `json:"id"`
+	// The generated name of this server.
+	Name string `json:"name"`
 	// Id of this device: 16 hex digits that all tabs of this browser share. Unlike id, it is the same after every
 	// reload and in every room, until the site's data is deleted.
 	Device raft.ID `json:"device"`
@@ -56,7 +63,7 @@ type State struct {
 	Cluster string `json:"cluster"`
 	// Id of the server to which this leader is handing leadership. Otherwise empty.
 	Transfer raft.ID `json:"transfer"`
-	// null unless this server is a candidate or pre-candidate.
+	// The votes of this server's election; null unless it is a candidate or pre-candidate.
 	Votes *Votes `json:"votes"`
 	// The last change of leader since this server started; null if there was none.
 	Election *Election `json:"election"`
@@ -65,7 +72,8 @@ type State struct {
 	// The current configuration. index is its log entry. The lists hold ids, and outgoing is empty unless the
 	// configuration is joint. text describes the majorities that it requires.
 	Configuration ConfigurationState `json:"configuration"`
-	Members       []Member           `json:"members"`
+	// The servers of the cluster, as this one sees them.
+	Members []Member `json:"members"`
 	// null while this server is a member and knows a leader, so that commands can commit. Unlike problem, it is set
 	// without delay, also during an election. While it is set, the page shows its stored data, which may be stale.
 	Waiting *Waiting `json:"waiting"`
@@ -85,12 +93,17 @@ type State struct {
 	Refused string `json:"refused"`
 	// The server's running timer.
 	Timer TimerState `json:"timer"`
-	// "none": the site has no signaling server, and connects only the tabs of one browser.
+	// The connection to the signaling server: "connected", "connecting" or "offline". With "none", the site has no
+	// signaling server, and connects only the tabs of one browser.
 	Signaling mesh.SignalingState `json:"signaling"` // "connected" | "connecting" | "offline" | "none"
-	Quorum    Quorum              `json:"quorum"`
-	Voting    Voting              `json:"voting"`
-	Settings  Settings            `json:"settings"`
-	Teaching  Teaching            `json:"teaching"`
+	// How many voters are alive, how many are needed, and how many there are.
+	Quorum Quorum `json:"quorum"`
+	// The room's kind of quorum, and its host.
+	Voting Voting `json:"voting"`
+	// The current values of settings().
+	Settings Settings `json:"settings"`
+	// The room's slow motion, partition and optional rules, as teach() and partition() set them.
+	Teaching Teaching `json:"teaching"`
 	// error is the storage failure that stopped this server, or null. cause classifies it: full, cleared, taken (by
 	// another tab), closed, denied, newer (written by a newer page), busy (not responding; the server retries), damaged
 	// or other. It is empty without a failure.

@@ -18,20 +18,25 @@ export type Transport = "webrtc" | "broadcast" | "";
 
 /** Standing is a server's role and the state of its log. Servers report it to one another. */
 export interface Standing {
+  /** The server's role, such as "leader", "follower" or "candidate". */
   role: Role;
   /** True if the server's tab is in the background. */
   hidden: boolean;
   /** If the server's own tab is closed, the id of the server whose tab hosts it. Otherwise empty. */
   host: string;
+  /** The server's current term. */
   term: number;
   /** Id of the leader that it knows; empty if it knows no leader. */
   leader: string;
   /** Id of the server that it voted for in its term; empty if it has not voted. */
   votedFor: string;
-  /** Indexes of the last committed, applied, appended and durable entry. */
+  /** Index of the last entry that it knows to be committed. */
   commitIndex: number;
+  /** Index of the last entry that it has applied. */
   lastApplied: number;
+  /** Index of the last entry in its log. */
   lastIndex: number;
+  /** Index of the last entry that it has flushed to storage. */
   durableIndex: number;
   /** Index of the last entry in its snapshot; 0 without a snapshot. The log may still have the newest
    * of these entries, for servers that are a little behind. */
@@ -181,7 +186,9 @@ export interface Waiting {
 
 /** State is the state of a server at one moment. The object never changes. */
 export interface State extends Standing {
+  /** Id of this server. */
   id: string;
+  /** The generated name of this server. */
   name: string;
   /** Id of this device: 16 hex digits that all tabs of this browser share. Unlike id, it is the same after every
    * reload and in every room, until the site's data is deleted. */
@@ -193,7 +200,7 @@ export interface State extends Standing {
   cluster: string;
   /** Id of the server to which this leader is handing leadership. Otherwise empty. */
   transfer: string;
-  /** null unless this server is a candidate or pre-candidate. */
+  /** The votes of this server's election; null unless it is a candidate or pre-candidate. */
   votes: Votes | null;
   /** The last change of leader since this server started; null if there was none. */
   election: Election | null;
@@ -202,6 +209,7 @@ export interface State extends Standing {
   /** The current configuration. index is its log entry. The lists hold ids, and outgoing is empty unless the
    * configuration is joint. text describes the majorities that it requires. */
   configuration: { index: number; committed: boolean; voters: string[]; outgoing: string[]; learners: string[]; text: string };
+  /** The servers of the cluster, as this one sees them. */
   members: Member[];
   /** null while this server is a member and knows a leader, so that commands can commit. Unlike problem, it is set
    * without delay, also during an election. While it is set, the page shows its stored data, which may be stale. */
@@ -222,11 +230,16 @@ export interface State extends Standing {
   refused: string;
   /** The server's running timer. */
   timer: { kind: "election" | "heartbeat" | "none"; remainingMs: number; totalMs: number };
-  /** "none": the site has no signaling server, and connects only the tabs of one browser. */
+  /** The connection to the signaling server: "connected", "connecting" or "offline". With "none", the site has no
+   * signaling server, and connects only the tabs of one browser. */
   signaling: "connected" | "connecting" | "offline" | "none";
+  /** How many voters are alive, how many are needed, and how many there are. */
   quorum: { alive: number; needed: number; voters: number };
+  /** The room's kind of quorum, and its host. */
   voting: Voting;
+  /** The current values of settings(). */
   settings: Settings;
+  /** The room's slow motion, partition and optional rules, as teach() and partition() set them. */
   teaching: Teaching;
   /** error is the storage failure that stopped this server, or null. cause classifies it: full, cleared, taken (by
    * another tab), closed, denied, newer (written by a newer page), busy (not responding; the server retries), damaged
