@@ -18,7 +18,9 @@ func TestReleasedRooms(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	// Each room has the numbered keys, two words, and the given number of other keys.
-	rooms := map[release]struct{ numbered, other int }{"8f2d2fd": {300, 0}, "eb58020": {320, 0}, "7aa63890": {320, 3}}
+	rooms := map[release]struct{ numbered, other int }{
+		"8f2d2fd": {300, 0}, "eb58020": {320, 0}, "7aa63890": {320, 3}, "f66aaab1": {320, 3},
+	}
 	for release, keys := range rooms {
 		t.Run(string(release), func(t *testing.T) {
 			r := startRoom(t, browserOptions{})
@@ -53,7 +55,7 @@ func TestReleasedRooms(t *testing.T) {
 func TestReleasedLab(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	for _, r := range []release{"eb58020", "7aa63890"} {
+	for _, r := range []release{"eb58020", "7aa63890", "f66aaab1"} {
 		t.Run(string(r), func(t *testing.T) { checkReleasedLab(t, r) })
 	}
 }
@@ -136,7 +138,12 @@ func TestReleasedLinks(t *testing.T) {
 func TestReleasedClass(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	const r release = "7aa63890"
+	for _, r := range []release{"7aa63890", "f66aaab1"} {
+		t.Run(string(r), func(t *testing.T) { checkReleasedClass(t, r) })
+	}
+}
+
+func checkReleasedClass(t *testing.T, r release) {
 	s := startServer(t)
 	teachers, students := startBrowser(t, browserOptions{}), startBrowser(t, browserOptions{})
 	teachers.restore(s, r, "origin-teacher.json.gz")
