@@ -187,6 +187,14 @@ var bugs = []bug{
 		},
 	},
 	{
+		name: "Start returns the next index", in: "BasicAgree2B", kind: rules.NoAgreement,
+		text: "Start returned index 2, but it was applied at index 1",
+		start: func(rf *Raft, command any) (int, int, bool) {
+			index, term, isLeader := rf.Raft.Start(command)
+			return index + 1, term, isLeader
+		},
+	},
+	{
 		name: "a lock that is never released", in: "InitialElection2A", kind: rules.Deadlock, rules: []rules.Rule{rules.LockNotReleased},
 		state: func(rf *Raft) (int, bool) {
 			rf.mu.Lock()

@@ -407,6 +407,15 @@ test("a panic is attributed to the gap that contains it", async () => {
   assert.equal(model.gaps.blamed(first), undefined);
 });
 
+test("no gap is blamed for a failure that a lower-case field has caused", async () => {
+  const { model } = setUp(() => failed("vote-refused"));
+  const first = model.runs.find("First")!;
+  await model.runs.run(first, 1);
+  assert.equal(model.gaps.blamed(first)?.number, 1);
+  first.shown!.declaration = { type: "RequestVoteArgs", name: "term", file: "election.go", line: 1 };
+  assert.equal(model.gaps.blamed(first), undefined);
+});
+
 test("an unsolved gap stays current across a reload, until the files are reset", async () => {
   const { model } = setUp(
     ({ rows }, program) => (rows ? caseAnswers(program) : { verdict: "passed" }),

@@ -172,9 +172,14 @@ func TestOnlyElectionIsNotBlamedForChangingTerms(t *testing.T) {
 
 func TestBackingUpIsNotBlamedIfAnElectionCutsItShort(t *testing.T) {
 	for _, c := range []struct {
-		step int // by which the leader lowers prevLogIndex
-		want string
-	}{{1, "server 1 asked for votes in term 3"}, {0, "server 1 rejected AppendEntries"}} {
+		step      int // by which the leader lowers prevLogIndex
+		candidate int
+		want      string
+	}{
+		{1, 1, "server 1 asked for votes in term 3"},
+		{1, 2, "sent server 2 no AppendEntries"},
+		{0, 1, "server 1 rejected AppendEntries"},
+	} {
 		inScenario(t, func(t *testing.T, p *scenario) {
 			p.connectAll()
 			p.elect(0, 2)
@@ -184,7 +189,7 @@ func TestBackingUpIsNotBlamedIfAnElectionCutsItShort(t *testing.T) {
 				args := appendArgs{Term: 2, PrevLogIndex: 19 - i*c.step, PrevLogTerm: 1}
 				p.rpc(0, 1, "AppendEntries", args, &appendReply{2, false})
 			}
-			p.elect(1, 3)
+			p.elect(c.candidate, 3)
 			p.Stop()
 			if f := p.newProgress().firstMissingStep(NoAgreement); f == nil || !strings.Contains(f.Text, c.want) {
 				t.Errorf("want %q, got %+v", c.want, f)
