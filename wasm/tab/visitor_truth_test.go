@@ -51,11 +51,12 @@ type writeTruth struct {
 type serverPlace struct {
 	Tab     int       `json:"tab"`
 	IsExtra bool      `json:"isExtra"`
-	Voters  []raft.ID `json:"voters"` // in its own configuration; empty if it has crashed
+	Runs    bool      `json:"runs"`   // false if it has crashed
+	Voters  []raft.ID `json:"voters"` // in its own configuration
 }
 
 func placeOf(s *testServer, tab int, isExtra bool) serverPlace {
-	place := serverPlace{Tab: tab, IsExtra: isExtra, Voters: []raft.ID{}}
+	place := serverPlace{Tab: tab, IsExtra: isExtra, Runs: s.Err() == nil, Voters: []raft.ID{}}
 	if inc, _ := s.current(); inc != nil {
 		place.Voters = append(place.Voters, inc.node.Status().Configuration.Voters...)
 	}

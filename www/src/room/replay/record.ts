@@ -88,7 +88,9 @@ class ReplayBuilder {
     this.#votes = [summary.election.leader];
     const firstCampaign = this.#parts.find(({ events }) => events.some(isRequest));
     for (const part of this.#parts) {
-      this.#moveTo(part.kind === "connections" ? part.events.at(-1)! : part.events[0]!);
+      // These steps show a result, which holds only after their last event.
+      const isResult = part.kind === "connections" || part.events[0]!.type === "AppendEntriesReply";
+      this.#moveTo(part.events.at(isResult ? -1 : 0)!);
       if (part === firstCampaign) this.#addCause(part.events.find(isRequest)!);
       this.#add(part);
     }

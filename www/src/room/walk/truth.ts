@@ -6,7 +6,7 @@ export interface Recorded {
   now: number;
   servers: Record<string, RecordedServer>;
   /** Where each server runs, or has crashed. A closed server has no place. */
-  places: Record<string, { tab: number; isExtra: boolean; voters: string[] }>;
+  places: Record<string, { tab: number; isExtra: boolean; runs: boolean; voters: string[] }>;
   teaching: Teaching;
 }
 
@@ -78,8 +78,7 @@ export class Truth {
   }
 
   runs(id: string): boolean {
-    const roles = this.recorded.servers[id]?.roles ?? [];
-    return id in this.recorded.places && roles.at(-1)?.role !== "stopped";
+    return this.recorded.places[id]?.runs ?? false;
   }
 
   leads(id: string): boolean {
