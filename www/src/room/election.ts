@@ -78,11 +78,12 @@ function summarize(election: Election, record: ElectionRecord, state: State): El
     tally = addsUp ? `Votes: ${electors} (${votes.length} of ${voters.length}).` : "A majority voted for it.";
   const elected = `${name(leader)} was elected in term ${term}.`,
     facts = { election, record, self: state.id, electors };
-  if (!hasSeenTermBefore(record))
-    return { ...facts, previous: undefined, cause: undefined, headline: elected, details: tally };
-
   const { previous } = election,
     cause = causeOf(election, record, state.id);
+  // If this server has not seen how the previous leader's time ended, it may have missed a whole leader after that.
+  const knowsPrevious = cause || handover ? hasSeenTermBefore(record) : hasSeenLeaderBefore(record);
+  if (!knowsPrevious) return { ...facts, previous: undefined, cause: undefined, headline: elected, details: tally };
+
   // After a handover, the connection may close only when the record has ended.
   const hasLeft = cause === "left" || state.members.some((member) => member.id === previous && isAway(member)),
     fate = handover ? `handed over leadership${hasLeft ? " and left" : ""}` : (cause ?? "lost its leadership");
@@ -98,6 +99,11 @@ function summarize(election: Election, record: ElectionRecord, state: State): El
 function hasSeenTermBefore({ term, events }: ElectionRecord): boolean {
   const showsTerm = ({ type, lost }: ElectionEvent) => !lost && !type.includes("PreVote");
   return events.some((event) => event.term === term - 1 && showsTerm(event));
+}
+
+/** Reports whether a record shows the leader of the term before the winner's. */
+function hasSeenLeaderBefore({ term, events }: ElectionRecord): boolean {
+  return events.some((event) => event.term === term - 1 && event.type === "AppendEntries");
 }
 
 /** In milliseconds: by how much two servers' measurements of one election may differ. */

@@ -43,8 +43,10 @@ export function describePartition(partition: Partition, state: State): { title: 
 function newsOfMajority(majority: readonly Member[], state: State): string {
   const leader = majority.find(isLeader);
   // A tab that is cut off misses changes of the voters. So only a leader proves to it that a side has a majority.
-  if (state.quorum.alive < state.quorum.needed)
-    return leader ? `The other side has a majority, so it has elected ${leader.name} and goes on.` : "";
+  if (state.quorum.alive < state.quorum.needed) {
+    const isOnOtherSide = leader?.blocked;
+    return isOnOtherSide ? `The other side has a majority, so it has elected ${leader.name} and goes on.` : "";
+  }
   const who = majority.length > 2 ? shareOfVoters(majority.length, state) : namesOf(majority),
     outcome = leader ? `they have elected ${leader.name} and go on` : "they will elect a new leader";
   return `${who} are a majority, so ${outcome}.`;

@@ -173,6 +173,7 @@ class ReplayBuilder {
   /** Adds a step for many messages. It draws the first requests, and the sentence tells of all. */
   #addFolded(phase: string, requests: readonly ElectionEvent[], sentence: string): void {
     const drawn = firstRound(requests);
+    this.#moveTo(drawn[0]!);
     this.#reveal(this.#self, unknownRole);
     this.#revealCandidate(drawn[0]!, roleLifetime);
     this.#step(phase, drawn, () => sentence);

@@ -7,6 +7,7 @@
 // does, and claims.ts and replay-claims.ts what must be true. It does not see the layout, the focus or real WebRTC.
 
 import { request } from "./browser";
+import { rareWalks } from "./rare";
 import type { Finding } from "./screen";
 import { acts, Visitor, type Step } from "./visitor";
 
@@ -84,19 +85,20 @@ async function shrink(failure: Failure): Promise<Failure> {
   return failure;
 }
 
-const [first, count, given] = [Number(process.argv[2]), Number(process.argv[3]), process.argv[4]],
-  seeds = given ? [first] : Array.from({ length: count }, (_, i) => first * 10_000 + i);
+const [first, count, given] = [Number(process.argv[2]), Number(process.argv[3]), process.argv[4]];
+const randomWalks = Array.from({ length: count }, (_, i) => ({ seed: first * 10_000 + i, text: "" })),
+  allWalks = given ? [{ seed: first, text: given }] : [...rareWalks, ...randomWalks];
 const found = new Map<string, Failure & { afterSteps: number; walks: number }>();
 let steps = 0;
-for (const seed of seeds) {
-  const script = given ? parseScript(given) : scriptOf(seed);
+for (const { seed, text } of allWalks) {
+  const script = text ? parseScript(text) : scriptOf(seed);
   for (const failure of await walk(seed, script)) {
     const known = found.get(failure.kind) ?? { ...failure, afterSteps: steps + failure.script.length, walks: 0 };
     found.set(failure.kind, { ...known, walks: known.walks + 1 });
   }
   steps += script.length;
 }
-console.error(`${seeds.length} walks, ${steps} steps. The longest replay has ${longestReplay.length} steps:`);
+console.error(`${allWalks.length} walks, ${steps} steps. The longest replay has ${longestReplay.length} steps:`);
 console.error(longestReplay.map((sentence) => `  ${sentence}`).join("\n"));
 for (const { afterSteps, walks, ...failure } of found.values()) {
   const { kind, details, seed, script } = given ? failure : await shrink(failure);

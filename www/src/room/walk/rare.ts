@@ -1,0 +1,21 @@
+// Scripts of situations that random walks reach too rarely for the gate.
+
+const fiveTabs = "open:0,open:0,open:0,open:0,";
+
+export const rareWalks: readonly { seed: number; text: string }[] = [
+  // The first request for votes of a folded step comes some time after the step's first message.
+  {
+    seed: 30035,
+    text: fiveTabs + "close:2,crash:6,close:4:hasty,toggle-pre-vote:2,cut:0,open:6,open:1:hasty,new-room:0",
+  },
+  // A leader that was cut off misses a whole leader, and then sees a failed election.
+  {
+    seed: 30056,
+    text:
+      fiveTabs +
+      "write:0,write:0:hasty,close:3,heal:2,toggle-pre-vote:6,cut:6,open:2,cut:4:hasty,reload:2:hasty," +
+      "close:0,close:1,crash:2,heal:6,open:5",
+  },
+  // A tab on the leader's side of a partition counts no quorum, while a learner replaces a voter.
+  { seed: 30111, text: fiveTabs + "toggle-check-quorum:1,write:0,open:1,cut:0,split:3,new-room:4" },
+];
