@@ -54,6 +54,7 @@ func observation(label string, f *rules.Finding) *rules.Finding {
 func (f *Failure) takeExplanation(e rules.Explanation) {
 	f.Finding = cmp.Or(f.Finding, e.Finding)
 	f.Diagnosis, f.Code, f.Also, f.Trace, f.Timeline = e.Diagnosis, cmp.Or(f.Code, e.Code), e.Also, e.Trace, e.Timeline
+	f.Unread = e.Unread
 }
 
 // ExplainBy merges found, the first finding of a run, into f, the failure of the course's test in the same run. If both
@@ -146,7 +147,11 @@ func (f *Failure) AddClients(
 		f.Diagnosis = &rules.Finding{Label: "Stalled", Server: -1, Hints: []string{},
 			Text: fmt.Sprintf("client %d has not returned from %v, which it called at %.3f s", op.Client, op, op.Call.Seconds())}
 	}
+	isDiagnosis := why != nil && why.Label != "" && f.Diagnosis != nil && f.Diagnosis.Text == why.Text
 	f.Timeline.AddClientOps(ops, verdict, why)
+	if isDiagnosis { // a recording may have corrected the finding
+		f.Diagnosis = observation(why.Label, why)
+	}
 }
 
 // AddHarm records a safety violation that followed f, the first finding of a run. If the observer attributes the

@@ -81,6 +81,7 @@ func (r Result) Report(replay string) string {
 	} else if !strings.Contains(strings.Join(head, ""), f.Harm) {
 		add(&head, "Harm", f.Harm)
 	}
+	add(&tail, "Note", f.Unread)
 	add(&tail, "Replay", f.Replay)
 	if code := f.FirstPlace(); code != nil {
 		tail = append(tail, fmt.Sprintf("  Code: %s:%d, in %s", path.Base(code.File), code.Line, code.Func))

@@ -97,6 +97,8 @@ type Failure struct {
 	Code *rules.Code `json:"code,omitempty"`
 	// Unsent lists the unexported fields that lost a value in the run, and so may be the cause: see BlameField.
 	Unsent []unsent.Field `json:"unsent,omitempty"`
+	// Unread says which of the Raft's RPCs the lab could not read, and so could not use to explain the failure.
+	Unread string `json:"unread,omitempty"`
 	// Replay says why the failure has no recording, if one was attempted.
 	Replay string `json:"replay,omitempty"`
 	// Loop is the endless loop that caused the failure, if any.

@@ -3,7 +3,7 @@
 
 import { onKey, say, set, svg } from "../ui/dom";
 import { clamp, way, type Geometry, type Point } from "./ring-geometry";
-import type { Flight, Moment } from "./timeline";
+import { type Flight, hasTerm, type Moment } from "./timeline";
 import { isHeartbeat, kindOf } from "./words";
 
 /** The largest number of messages that are drawn at a time. */
@@ -65,7 +65,7 @@ export class RingMessages {
         tabindex: heartbeat ? -1 : 0,
         "data-tint": flight.term % 6,
         "data-reply": flight.reply === true,
-        "aria-label": `${kindOf(flight)}, term ${flight.term}, in flight`,
+        "aria-label": `${kindOf(flight)}, ${hasTerm(flight) ? `term ${flight.term}, ` : ""}in flight`,
       },
       svg("circle", { class: "grip" }),
       ...messageShapes(flight, size, heartbeat),

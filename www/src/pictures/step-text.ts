@@ -5,6 +5,7 @@ import type { LaneState, Message, Step } from "./steps";
 import {
   appliedInstead,
   type Entry,
+  hasTerm,
   type MessageSent,
   type ServerNow,
   type Timeline,
@@ -69,7 +70,7 @@ function running({ recording }: Timeline, { ran }: Step): string {
 
 function receiving(timeline: Timeline, { sent }: Step, message: Message, before: LaneState): string {
   const from = serverName(timeline, message.from);
-  const term = message.term < before.term ? ` (stale term ${message.term})` : "";
+  const term = hasTerm(message) && message.term < before.term ? ` (stale term ${message.term})` : "";
   if (message.type === "RequestVote" && message.reply)
     return `receives ${from}'s ${message.yes ? "vote" : "refusal"}${term || ` for term ${message.term}`}`;
   if (message.type === "RequestPreVote") {

@@ -148,6 +148,11 @@ export interface Timeline {
   recording?: Recording;
 }
 
+/** Reports whether a message's term is known. The lab gives the type RPC to a message that it cannot read. */
+export function hasTerm({ type }: Pick<MessageSent, "type">): boolean {
+  return type !== "RPC";
+}
+
 /** Returns the index of a term's color. The six colors repeat. */
 export function tintOf(term: number): number {
   return term % 6;

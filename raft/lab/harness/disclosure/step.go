@@ -92,6 +92,7 @@ func (s Step) failure(f *suite.Failure) *suite.Failure {
 		return cut
 	}
 	cut.Message, cut.Harm, cut.Unsent = withoutLines(f.Message), withoutLines(f.Harm), f.Unsent
+	cut.Unread = f.Unread
 	if f.Finding != nil {
 		cut.Finding = new(cutFinding(*f.Finding))
 	}

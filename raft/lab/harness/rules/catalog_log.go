@@ -228,6 +228,15 @@ var StartIndex = define("wrong-start-index", ruleInfo{
 	}},
 })
 
+var WrongTermReturned = define("wrong-term-returned", ruleInfo{
+	statement: "Start and GetState return the server's current term.",
+	source:    "the lab's requirements",
+	hint1:     "Which value does this method return as the term?",
+	hint2:     "The skeleton begins with a placeholder. Tests and services compare this result with later terms.",
+	explains:  ranks{Unstable: 1, BadState: 1, TwoLeaders: 1},
+	trigger:   func(e *event) bool { return e.kind == started || e.kind == stateSeen },
+})
+
 var StartWaits = define("start-blocks", ruleInfo{
 	statement: "Start returns immediately.",
 	source:    "the lab's requirements",

@@ -189,14 +189,15 @@ func (o *Observer) isPlausible(f Finding) bool {
 
 // secondaryFindings returns the findings to list in addition to cause, which may be nil. It includes the certain
 // findings, and the suspected causes that are connected to the failure. Certain findings without such a connection are
-// marked as Unrelated.
+// marked as Unrelated. So is a wrong term from Start, which is a plain fact, and would otherwise stay unnoticed until a
+// service relies on it.
 func (o *Observer) secondaryFindings(cause *Finding, kind Kind) (all []Finding) {
 	for _, f := range o.findings {
 		sameRule := func(other Finding) bool { return other.Rule == f.Rule }
 		f.Unrelated = !o.isConnected(f, kind)
 		isListed := cause != nil && sameRule(*cause) || slices.ContainsFunc(all, sameRule)
 		isSuspected := !f.Unrelated && catalog[f.Rule].explains[kind] > 0 && o.isPlausible(f)
-		if !isListed && (f.Certain || isSuspected) {
+		if !isListed && (f.Certain || isSuspected || f.Rule == WrongTermReturned) {
 			all = append(all, f)
 		}
 	}

@@ -160,6 +160,9 @@ func (k *leaderChecker) onAppendSent(c *call, s *server) {
 // onLeaderClaim is called when GetState or Start says that s is the leader of a term.
 func (k *leaderChecker) onLeaderClaim(s *server, term int) {
 	s.timer.reset(k.now, byLeadership)
+	if term < 0 { // that is no term, and the messages did not reveal the real one
+		return
+	}
 	k.actsAsLeader(s, term)
 	if cand := &k.candidates[s.id]; term > cand.claimedTerm {
 		if cand.election.term == term && k.refuted&assumeVotes == 0 {

@@ -54,6 +54,12 @@ func (e *event) rpcText() string {
 	a := e.args
 	index := a.ownIndex()
 	switch {
+	case e.is(sent, unknownRPC): // its term is unknown too
+		return "RPC"
+	case e.is(handled, unknownRPC):
+		return fmt.Sprintf("%d's RPC", e.peer)
+	case a.kind == unknownRPC:
+		return fmt.Sprintf("←%d RPC%s", e.peer, e.outcome("ok"))
 	case e.is(sent, requestVote) && a.hasLog:
 		return fmt.Sprintf("T%d vote? %d:T%d", a.term, index, a.rawTerm)
 	case e.is(sent, appendEntries) && a.hasLog:

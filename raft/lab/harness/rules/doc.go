@@ -50,6 +50,7 @@
 //	check_append.go          followers and their logs
 //	check_backtracking.go    how leaders move nextIndex
 //	check_commit.go          committing and applying
+//	check_results.go         the term that Start and GetState return
 //	check_timing.go          the rate of heartbeats
 //	check_coverage.go        records which situations the Raft handled correctly
 //
@@ -66,9 +67,11 @@
 //	recorded_figure2.go      what Figure 2 prescribes for each variable
 //	recorded_deviations.go   the search for a write that differs from that, or that is missing
 //	recorded_locks.go        the holders of locks
+//	recorded_calls.go        the call that holds up a server which calls its peers in turn
 //	recorded_submit.go       the calls of an rsm's Submit that do not return
 //	recorded_lines.go        the executed lines and their values, for the page
 //	recorded_service.go      the chain for a service's bug
+//	recorded_store.go        whether a store had the value that a read lacks
 //	recorded_requests.go     the lines that last handled a request which got no reply
 //	recorded_maps.go         the change of one entry of a map, as text
 //	recorded_text.go         a recording as text

@@ -2,9 +2,11 @@ package rules
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -16,6 +18,8 @@ type Explanation struct {
 	Trace              string // the text diagram
 	Timeline           *Timeline
 	Code               *Code // the code that violated the rule, or nil if it is unknown
+	// Unread is a sentence about the RPCs in which the lab found no term, or "".
+	Unread string
 }
 
 // Explain explains a failure by a finding that is connected to it, if there is one: see cause.go.
@@ -48,6 +52,10 @@ func (o *Observer) Explain(kind Kind) Explanation {
 		e.Code = d.code
 	}
 	e.Also = o.secondaryFindings(main, kind)
+	if len(o.withoutTerm) > 0 {
+		e.Unread = fmt.Sprintf("the lab cannot tell which field of the arguments of %s is the term, so it cannot "+
+			"check those messages. Name that field Term.", strings.Join(o.withoutTerm, " or "))
+	}
 	return e
 }
 

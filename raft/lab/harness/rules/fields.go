@@ -82,6 +82,9 @@ func layoutOf(t reflect.Type) *layout {
 		snapIndex: number(snapIndexName), snapTerm: number(snapTermName), preVote: findField(t, preVoteName, isBool),
 		success: -1, entries: -1, entryTerm: -1, entryCommand: -1, slice: -1,
 	}
+	if f, ok := t.FieldByName("Term"); ok && len(f.Index) == 1 && isInt(f.Type) { // rather than an earlier PTerm
+		l.term = f.Index[0]
+	}
 	bools := 0
 	for i := range t.NumField() {
 		switch f := t.Field(i); {

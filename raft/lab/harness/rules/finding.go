@@ -56,6 +56,8 @@ type Finding struct {
 	Notes []Note `json:"-"`
 	// Written is the value of the Put or Append that a service mishandled, by which a recording finds that request.
 	Written string `json:"-"`
+	// Read is set if a read has missed that value.
+	Read *Read `json:"-"`
 	// Request has the numbers and strings that identify a request which a server has not answered.
 	Request []string `json:"-"`
 

@@ -1,6 +1,10 @@
 package rules
 
-import "tabraft/raft/lab/labrpc"
+import (
+	"slices"
+
+	"tabraft/raft/lab/labrpc"
+)
 
 // RPC observes one step of an RPC. It ignores RPCs that are not between two servers of its group.
 func (o *Observer) RPC(e labrpc.Event) {
@@ -57,10 +61,21 @@ func (o *Observer) newCall(e labrpc.Event, incarnation int, s, to *server, code 
 	}
 	if c.kind == unknownRPC {
 		o.abandon(assumeAll)
+		o.noteWithoutTerm(e)
 	}
 	o.inFlight[e.Call] = c
 	o.record(c.from, c.to, event{kind: sent, call: e.Call, args: c.request, code: c.stack})
 	return c
+}
+
+// noteWithoutTerm remembers the method of a request in which no field is named like a term.
+func (o *Observer) noteWithoutTerm(e labrpc.Event) {
+	const maxMethods = 4
+	_, l := structOf(e.Args)
+	isNew := len(o.withoutTerm) < maxMethods && !slices.Contains(o.withoutTerm, e.Method)
+	if isNew && (l == nil || l.term < 0) {
+		o.withoutTerm = append(o.withoutTerm, e.Method)
+	}
 }
 
 // onSentAfterCrash is called when a request arrives that s sent after it had crashed. The tester of 2025 reconnects

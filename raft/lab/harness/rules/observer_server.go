@@ -93,9 +93,14 @@ func (o *Observer) GetStateReturned(id, incarnation, term int, isLeader bool) {
 			return
 		}
 		term += o.events.termShift
+		returned := term
+		if isLeader { // a higher term is taken on trust, because GetState is often the first to reveal one
+			term = max(returned, o.realTerm(s, returned, 0))
+		}
 		if last := s.lastState; last.incarnation != incarnation || last.term != term || last.isLeader != isLeader {
 			o.record(id, -1, event{kind: stateSeen, term: term, isLeader: isLeader})
 		}
+		o.suspectResult(s, "GetState", returned, term)
 		o.voteChecker.onGetState(s, term)
 		if isLeader {
 			o.leaderChecker.onLeaderClaim(s, term)
@@ -116,11 +121,16 @@ func (o *Observer) StartReturned(
 	o.observe(func() {
 		s := o.servers[id]
 		term += o.events.termShift
+		returned := term
+		if isLeader && index >= 0 && s.isRunning(incarnation) {
+			term = o.realTerm(s, returned, calledAt)
+		}
 		if isLeader {
 			name := o.events.names.name(cmd)
 			o.record(id, -1, event{kind: started, index: index, term: term, command: name, code: stack{pc}})
 			o.lastStart = *o.events.at(o.events.next - 1)
 			o.commitChecker.onStart(cmd, entryID{index, term})
+			o.suspectResult(s, "Start", returned, term)
 		}
 		if took > maxStartTime {
 			o.suspect(StartWaits, assumeNothing, id,

@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"math/bits"
 	"slices"
+	"time"
 )
 
 // This file has the steps of progress by which a cluster elects a leader, and keeps it.
 
 // elect finds the last step of an election that is missing, because a later one shows that the earlier ones happened.
-func (p *progress) elect() *Finding { return cmp.Or(p.takeOffice(), p.grantVote(), p.campaign()) }
+func (p *progress) elect() *Finding {
+	return cmp.Or(p.takeOffice(), p.grantVote(), p.askEveryPeer(), p.campaign())
+}
 
 // campaign finds a server that does not ask for votes. If all do, it names the last election, which no one won.
 func (p *progress) campaign() *Finding {
@@ -29,6 +32,50 @@ func (p *progress) campaign() *Finding {
 	heartbeat := cmp.Or(p.last(func(e *event) bool { return e.is(sent, appendEntries) }), &event{at: p.since})
 	return p.stalled(e.server, e, campaigned, "asked for votes in term %d, but no connected server has sent "+
 		"AppendEntries since %s", e.args.term, seconds(heartbeat.at))
+}
+
+// askEveryPeer finds a candidate that did not ask a connected server, while its last call had not returned.
+func (p *progress) askEveryPeer() *Finding {
+	var skipped int8
+	e := p.last(func(e *event) bool {
+		if !e.is(sent, requestVote) {
+			return false
+		}
+		end := p.endOfTerm(e.args.term)
+		if end-e.at < longWait || !isPending(p.history, e, end) {
+			return false
+		}
+		unasked := slices.DeleteFunc(slices.Clone(p.reachable), func(id int8) bool {
+			return id == e.server || slices.ContainsFunc(p.history, func(other event) bool {
+				isOfElection := other.is(sent, requestVote) && other.server == e.server && other.args.term == e.args.term
+				return isOfElection && other.peer == id && other.at < end
+			})
+		})
+		if len(unasked) > 0 {
+			skipped = unasked[0]
+		}
+		return len(unasked) > 0
+	})
+	if e == nil {
+		return nil
+	}
+	f := p.stalled(e.server, e, waitsInLoop, "never asked server %d for a vote during term %d; its RequestVote to "+
+		"server %d, sent at %s, had not returned by %s", skipped, e.args.term, e.peer, seconds(e.at),
+		seconds(p.endOfTerm(e.args.term)))
+	f.Hints = inTurnHints
+	return f
+}
+
+var inTurnHints = []string{
+	"Call can take seconds to return if its server is disconnected. What do the other servers get meanwhile?",
+	"Figure 2 has the requests sent in parallel. Make each call in a goroutine of its own.",
+}
+
+// isPending reports whether the call that sent a request had not returned by a time.
+func isPending(events []event, request *event, at time.Duration) bool {
+	return !slices.ContainsFunc(events, func(e event) bool {
+		return e.call == request.call && (e.kind == replied || e.kind == lost) && e.at < at
+	})
 }
 
 // grantVote finds a refusal that neither the term, an earlier vote nor the logs account for.

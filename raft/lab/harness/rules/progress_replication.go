@@ -3,6 +3,8 @@ package rules
 import (
 	"cmp"
 	"fmt"
+	"slices"
+	"time"
 )
 
 // This file has the steps of progress by which a command is replicated, committed and applied.
@@ -111,6 +113,9 @@ func (p *progress) sendEntries(a agreement, follower int8) *Finding {
 	if f := p.deposedWhileBackingUp(a, e); !hasPrevious && f != nil {
 		return f
 	}
+	if f := p.backUp(a, e); !hasPrevious && f != nil {
+		return f
+	}
 	why := rejected
 	if followsSnapshot { // the follower is wrong even if its own log has another entry there
 		why = refused
@@ -131,6 +136,28 @@ func (p *progress) deposedWhileBackingUp(a agreement, rejection *event) *Finding
 		return nil
 	}
 	return p.deposed(a.start, election)
+}
+
+// backUp finds a leader that was still lowering prevLogIndex one entry at a time when its time ran out.
+func (p *progress) backUp(a agreement, rejection *event) *Finding {
+	rejectedAt, lowest := map[int]time.Duration{}, rejection.args.index // the first rejection of each prevLogIndex
+	for _, e := range slices.Backward(p.history) {
+		if e.is(handled, appendEntries) && sameLink(&e, rejection) && e.args.term == a.term && e.reply.no {
+			rejectedAt[e.args.index], lowest = e.at, min(lowest, e.args.index)
+		}
+	}
+	steps := 0
+	for rejectedAt[lowest+steps+1] > 0 {
+		steps++
+	}
+	if isStuck := p.endOfTerm(a.term)-rejectedAt[lowest] > settleTime; isStuck || steps < maxSingleSteps {
+		return nil
+	}
+	own := rejection.args.numbering.toOwn
+	return p.stalled(a.leader, rejection, backedUp, "lowered prevLogIndex for server %d one entry at a time, which is "+
+		"too slow for this test; in term %d it went from %d to %d in %s, and the logs still did not match. Back up by "+
+		"a whole term for each rejection, as the end of section 5.3 describes", rejection.server, a.term,
+		own(lowest+steps), own(lowest), seconds(rejectedAt[lowest]-rejectedAt[lowest+steps])).withHints(SlowBackup)
 }
 
 // commit finds the step that is missing after a majority has accepted the entry.

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"tabraft/raft/lab/labrpc"
 )
 
 // A run that stops after any step of an agreement is diagnosed with the next step.
@@ -260,5 +262,53 @@ func TestCommitOfAnOldTermsEntryOutweighsALaterStall(t *testing.T) {
 func (p *scenario) connectAll() {
 	for id := range p.servers {
 		p.SetConnected(id, true)
+	}
+}
+
+func TestOnlyALeaderThatIsStillBackingUpSinglyIsCalledSlow(t *testing.T) {
+	for _, c := range []struct {
+		step    int
+		thenFor time.Duration
+		want    string
+	}{
+		{1, 0, "lowered prevLogIndex for server 1 one entry at a time"},
+		{2, 0, "rejected AppendEntries"},
+		{1, 2 * settleTime, "rejected AppendEntries"},
+	} {
+		inScenario(t, func(t *testing.T, p *scenario) {
+			p.connectAll()
+			p.takeOver(0, 2)
+			p.start(0, 100, 2)
+			for i := range 20 {
+				time.Sleep(100 * time.Millisecond)
+				args := appendArgs{Term: 2, PrevLogIndex: 99 - c.step*i, PrevLogTerm: 2, Entries: []entry{{2}}}
+				p.rpc(0, 1, "AppendEntries", args, &appendReply{2, false})
+			}
+			time.Sleep(c.thenFor)
+			p.Stop()
+			if d := p.Explain(NoAgreement).Diagnosis; !strings.Contains(d.Text, c.want) {
+				t.Errorf("%+v: %s", c, d.Text)
+			}
+		})
+	}
+}
+
+func TestPeerThatWasNeverAskedIsNamedWithTheCallThatWaits(t *testing.T) {
+	for _, asksAll := range []bool{false, true} {
+		inScenario(t, func(t *testing.T, p *scenario) {
+			p.SetConnected(0, true)
+			p.SetConnected(2, true)
+			p.RPC(labrpc.Event{Call: 99, End: labrpc.Link{From: 0, To: 1, Life: 1}, Method: "Raft.RequestVote",
+				Step: labrpc.Sent, Args: voteArgs{Term: 1}})
+			if asksAll {
+				p.rpc(0, 2, "RequestVote", voteArgs{Term: 1}, &voteReply{})
+			}
+			time.Sleep(time.Second)
+			p.Stop()
+			const want = "server 0 never asked server 2 for a vote during term 1; its RequestVote to server 1"
+			if d := p.Explain(NoLeader).Diagnosis; strings.HasPrefix(d.Text, want) == asksAll {
+				t.Errorf("asks all: %t: %s", asksAll, d.Text)
+			}
+		})
 	}
 }

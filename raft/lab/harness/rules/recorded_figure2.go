@@ -40,7 +40,7 @@ func (b *recordingBuilder) expected(r role, e *event) expectation {
 	if s.term == nil || s.old == nil || !isInt(s.term.Variable.GoType) {
 		return nil
 	}
-	if !e.args.kind.inPaper() { // the term of a pre-vote, for example, is not to be adopted
+	if !e.args.kind.inPaper() && e.kind != started { // the term of a pre-vote, for example, is not to be adopted
 		return nil
 	}
 	s.adoptsTerm = e.isDelivery() && b.stepWrites(e.mark.Step, termVar)
@@ -136,7 +136,15 @@ func (b *recordingBuilder) expectedNextIndex(s situation) expectation {
 // replicated on server".
 func (b *recordingBuilder) expectedMatchIndex(s situation) expectation {
 	switch {
-	case !s.isAnswerToLeader() || elementsOf(s.old) == nil:
+	case elementsOf(s.old) == nil:
+		return nil
+	case s.kind == started:
+		// A leader need not keep an element for itself. If Start has updated one, it must be the new entry's index.
+		if s.old.Step != s.mark.Step || len(elementsOf(s.old)) != len(b.servers) {
+			return nil
+		}
+		return func(*record.Write) bool { return b.elementOf(matchVar, s.old, s.server) == s.index }
+	case !s.isAnswerToLeader():
 		return nil
 	case s.reply.no:
 		old := b.elementOf(matchVar, s.old, s.peer)

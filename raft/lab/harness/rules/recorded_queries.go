@@ -42,6 +42,8 @@ func queriesOf(rule Rule) []query {
 		return []query{misstatedLog, lostEntries}
 	case StartWaits, StartUnwritten:
 		return []query{resultOf("Start")}
+	case WrongTermReturned:
+		return []query{returnedTerm}
 	case StartIndex:
 		return []query{misplaced}
 	case AppliedUncommitted, CommitUnchecked, OldTermCommit, CommitWithoutMajority:
@@ -116,6 +118,15 @@ func lastRun(selected siteFilter) query {
 func resultOf(method string) query {
 	return func(q *chainBuilder) {
 		q.why(q.lastRan(func(e *record.Execution) bool { return e.Name() == method && !e.Unlocks() }))
+	}
+}
+
+// returnedTerm asks for the result of the event's call of Start or GetState.
+func returnedTerm(q *chainBuilder) {
+	if q.event.kind == started {
+		resultOf("Start")(q)
+	} else {
+		resultOf("GetState")(q)
 	}
 }
 

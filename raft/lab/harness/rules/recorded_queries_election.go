@@ -90,6 +90,7 @@ func notCampaigning(q *chainBuilder) {
 // notSending asks why a leader sent no AppendEntries from the event until a time.
 func notSending(until time.Duration) query {
 	return func(q *chainBuilder) {
+		q.addWaitingHeartbeat(until)
 		// An election leads to heartbeats too, but a leader is right not to start one.
 		heartbeats, elections := leadingTo(q.sends(appendEntries)), leadingTo(q.sends(requestVote))
 		ran := slices.DeleteFunc(q.ranBetween(q.event.at+handOver, until), func(e *record.Execution) bool {

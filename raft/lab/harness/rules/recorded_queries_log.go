@@ -67,6 +67,19 @@ func notContinued(q *chainBuilder) {
 	sentField(indexField)(q)
 }
 
+// backedUp asks for the line that last lowered nextIndex, unless the requests misstate the leader's log.
+func backedUp(q *chainBuilder) {
+	misstatedLog(q)
+	for _, w := range q.writes(nextVar) {
+		follower := q.event.server
+		if w.Previous != nil && q.elementOf(nextVar, w, follower) < q.elementOf(nextVar, w.Previous, follower) {
+			q.addWrite(w)
+			return
+		}
+	}
+	notContinued(q)
+}
+
 // lostEntries asks for the write that last shortened the log, unless the entry in question was still there.
 func lostEntries(q *chainBuilder) {
 	truncates := func(w *record.Write) bool {
@@ -103,6 +116,7 @@ func notApplied(index int) query {
 			return
 		}
 		if e.kind == replied { // a leader may count the replicas on another goroutine
+			q.consider(matchVar)
 			target := assigns(commit.Variable.Name)
 			if q.whyNot(q.ranFor(e), target) || q.whyNot(q.ranBetween(e.at, e.at+reactionTime/2), target) {
 				return

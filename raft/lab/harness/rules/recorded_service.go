@@ -16,6 +16,9 @@ func (r *Recording) explainService(events []TimelineEvent, cause *Finding) {
 	}
 	r.replaceChain(events, func(q *chainBuilder) {
 		q.addUnanswered(q.server(cause.Server), cause.Request)
+		if cause.Read != nil {
+			q.addRead(q.server(cause.Server), cause)
+		}
 		if len(q.chain) == 0 {
 			q.addHandling(q.server(cause.Server), cause.Written)
 		}
@@ -80,8 +83,7 @@ func (q *chainBuilder) addLastStep(matches func(*record.Step) bool) {
 func (q *chainBuilder) addHandling(server *record.Server, written string) {
 	stores := func(s *record.Site) bool {
 		return slices.ContainsFunc(server.Variables, func(v *record.Variable) bool {
-			isServicesMap := !v.OfRaft && v.GoType != nil && v.GoType.Kind() == reflect.Map
-			return isServicesMap && v.GoType.Key().Kind() == reflect.String && assigns(v.Name)(s)
+			return isStore(v) && assigns(v.Name)(s)
 		})
 	}
 	hasValue := func(e *record.Execution) bool { return hasRequest(e, written) }

@@ -118,3 +118,51 @@ func TestUnansweredRequestStartsWhereItWasLastHandled(t *testing.T) {
 		}
 	}
 }
+
+// To a client, each of these bugs looks like a lost write. The line that stores the value is correct in all of them.
+func TestWrongReadIsNotBlamedOnTheWrite(t *testing.T) {
+	tier.Lab(t)
+	// The bugs share one program. Each is switched on by a function that reads the environment.
+	const variable = "TABRAFT_TEST_BUG"
+	s := Service{Name: "wrong-reads", Of: "kvraft", Patches: []mutants.Patch{
+		{File: "common.go", Old: "package kvraft\n", New: "package kvraft\nimport \"os\"\n" +
+			"func has(bug string) bool { return os.Getenv(\"" + variable + "\") == bug }\n"},
+		{File: "server.go", Old: "reply *GetReply) {\n", New: `reply *GetReply) {
+	if has("drops") {
+		_, reply.Err = kv.execute(Op{Request: args.Request, Kind: "Get", Key: args.Key})
+		return
+	}
+`},
+		{File: "server.go", Old: "\tif result := kv.waiting", New: `	if op.Kind == "Get" && has("deletes") {
+		delete(kv.data, op.Key)
+	}
+	if result := kv.waiting[op.Id]; result != nil && has("echoes") {
+		result <- op.Value
+	} else if result := kv.waiting`},
+		{File: "server.go", Old: `Kind: "Get", Key: args.Key})
+}`, New: `Kind: map[bool]string{false: "Get"}[has("erases")], Key: args.Key})
+}`},
+		{File: "client.go", Old: "\t\t\treturn reply.Value\n",
+			New: "\t\t\tif has(\"clerk\") {\n\t\t\t\treturn \"\"\n\t\t\t}\n\t\t\treturn reply.Value\n"},
+	}}
+	path := buildRecorded(t, s)
+	replay := builder.ReplayIn(func() (string, error) { return path, nil }, suite.Complete)
+	const stored = "its store had that value"
+	for bug, want := range map[string][]string{
+		"drops":   {stored, "in (*KVServer).Get\n"},
+		"echoes":  {stored, "in (*KVServer).Get\n", "set `reply.Value` to"},
+		"erases":  {"without getting the value", "in (*KVServer).apply\n", `to ""`},
+		"deletes": {"without getting the value", "in (*KVServer).apply\n", "delete"},
+		"clerk":   {"the reply of server", "in (*Clerk).Get\n"},
+	} {
+		t.Setenv(variable, bug)
+		first, err := replay(t.Context(), "Basic3A", 1, 0)
+		must.Succeed(t, err)
+		report := replay.Record(t.Context(), first).Report("")
+		for _, text := range want {
+			if !strings.Contains(report, text) {
+				t.Errorf("%s: no %q in\n%s", bug, text, report)
+			}
+		}
+	}
+}

@@ -94,7 +94,9 @@ func endsAlike(run, replay Result) bool {
 	if run.Failure != nil || replay.Failure != nil {
 		return run.Failure != nil && replay.Failure != nil
 	}
-	return replay.Beyond != nil && (run.Beyond.Finding == nil || replay.Beyond.Names(run.Beyond.Finding.Rule))
+	found := run.Beyond.Finding
+	mayChange := found == nil || found.Label != "" // a recording can tell the causes of an observation apart
+	return replay.Beyond != nil && (mayChange || replay.Beyond.Names(found.Rule))
 }
 
 // breaksDiagnosedRule reports whether a replay that passes has recorded the violation that is a failed run's diagnosis.

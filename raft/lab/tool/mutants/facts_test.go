@@ -34,6 +34,60 @@ func TestReportStartsAtWhatHappenedAroundARestart(t *testing.T) {
 	}
 }
 
+// Each of these bugs shows first at a correct line: the ticker, the commit rule, or the count of votes.
+func TestReportSaysWhatTheMessagesShowed(t *testing.T) {
+	tier.Lab(t)
+	const loop = "\tfor peer := range rf.peers {\n\t\tif peer != rf.me {\n\t\t\tgo rf.askForVote(peer, args, &votes)\n" +
+		"\t\t}\n\t}\n"
+	inTurn := "\tgo func() {\n" + strings.Replace(loop, "go ", "", 1) + "\t}()\n"
+	placeholder := Patch{"raft.go", "rf.currentTerm, true", "-1, true"}
+	cases := []struct {
+		Mutant
+		first string
+	}{
+		{Mutant{Name: "placeholder-term", Test: "ConcurrentStarts2B", WantText: "returned term -1 from Start",
+			Patches: []Patch{placeholder}}, "Start"},
+		{Mutant{Name: "placeholder-and-other-bug", Test: "LeaderFailure2B", WantText: "returned term -1 from Start",
+			Patches: []Patch{placeholder, {"leader.go", "(len(sorted)-1)/2]", "0]"}}}, "advanceCommit"},
+		{Mutant{Name: "own-match-counted", Test: "LeaderFailure2B", WantText: "changed matchIndex", Patches: []Patch{
+			{"leader.go", "\trf.matchIndex[rf.me] = rf.lastIndex()\n", ""},
+			{"raft.go", "rf.advanceCommit()", "rf.matchIndex[rf.me]++\n\trf.advanceCommit()"}}}, "Start"},
+		{Mutant{Name: "backs-up-singly", Test: "Figure8Unreliable2C", WantText: "Back up by a whole term",
+			Patches: []Patch{{"leader.go", "next := rf.backUp(args, reply)", "next := args.PrevLogIndex"}}},
+			"sendEntries"},
+		{Mutant{Name: "votes-in-turn", Test: "ManyElections2A", WantText: "never asked server",
+			Patches: []Patch{{"election.go", loop, inTurn}}}, "startElection"},
+		{Mutant{Name: "heartbeats-in-turn", Test: "Backup2B", WantText: "waited for the reply of", Patches: []Patch{
+			{"raft.go", "peer != rf.me && !rf.awaiting[peer]", "peer < 0"},
+			{"leader.go", "\t\tfor peer := range rf.peers {\n", "\t\tgo rf.visit(term)\n\t\tfor peer := range 0 {\n"},
+			{"leader.go", "// replicate sends", `func (rf *Raft) visit(term int) {
+	for i := 0; i < len(rf.peers); i++ {
+		rf.mu.Lock()
+		next := min(rf.nextIndex[i], rf.lastIndex()+1)
+		args := &AppendEntriesArgs{term, rf.me, next - 1, rf.termAt(next - 1), rf.entriesFrom(next), rf.commitIndex}
+		leads := rf.currentTerm == term
+		rf.mu.Unlock()
+		if leads && i != rf.me {
+			rf.sendEntries(i, args)
+		}
+	}
+}
+
+// replicate sends`}}}, "visit"},
+	}
+	var all []Mutant
+	for _, c := range cases {
+		all = append(all, c.Mutant)
+	}
+	programs := buildRecorded(t, all)
+	for _, c := range cases {
+		first, report := c.firstPlace(t, programs)
+		if first != c.first || !strings.Contains(report, c.WantText) {
+			t.Errorf("%s starts in %q:\n%s", c.Name, first, report)
+		}
+	}
+}
+
 func TestLoopThatSpinsIsNamed(t *testing.T) {
 	tier.Lab(t)
 	neverCommits := Patch{"leader.go", "n > rf.commitIndex &&", "n > rf.commitIndex+1 &&"}

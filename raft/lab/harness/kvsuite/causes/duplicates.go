@@ -34,7 +34,7 @@ var DuplicateExecuted = rules.Define("duplicate-executed",
 var NewRequestSkipped = rules.Define("new-request-skipped",
 	"Every new request is executed.",
 	"section 8 of the paper: only duplicates are skipped",
-	"This request was acknowledged, but its effect is missing. Which line skipped it, or overwrote it?",
+	"This request was acknowledged, but a later read lacks it. Does the store have it? If not, which line skipped it?",
 	"Followers execute commands and snapshots too. Each client has its own sequence numbers, which may have gaps.")
 
 // attempts describes the lost replies and the log entries of a write.

@@ -37,11 +37,22 @@ var SnapshotNotRead = rules.Define("snapshot-not-restored",
 	"How does this server recover the commands that are no longer in the log?",
 	"Read persister.ReadSnapshot() before you call raft.Make.")
 
+var WrongReadResult = rules.Define("wrong-read-result",
+	"A read returns the value that the store has.",
+	"section 8 of the paper: linearizable semantics",
+	"The write is not lost. Which value did the read get instead, and from where?",
+	"Follow the value from the store to the reply, and from the reply to the result of the Clerk's Get.")
+
 // lostWrite explains why a read lacks an acknowledged write.
 func (l *analysis) lostWrite(write, read int) *rules.Finding {
 	o, z, ack, got := &l.ops[write], &l.ops[read], l.answer(write), l.answer(read)
 	if ack == nil || got == nil {
 		return nil
+	}
+	if slices.ContainsFunc(leaves(got.reply), func(l leaf) bool { return isValueWith(l, o.Value) }) {
+		return observed("Observed", WrongReadResult, z.Return, -1,
+			"%s returned from %v without the value of %v; the reply of server %d had that value",
+			l.client(read), z, o, got.server)
 	}
 	if f := l.acknowledgedEarly(write, ack); f != nil {
 		return f
@@ -60,12 +71,19 @@ func (l *analysis) lostWrite(write, read int) *rules.Finding {
 	f := observed("Observed", NewRequestSkipped, z.Return, id,
 		"%s read from server %d without getting the value of %v, which server %d had answered",
 		l.client(read), id, o, ack.server)
+	stored := observed("Observed", WrongReadResult, got.handled, id,
+		"server %d answered %v without the value of %v; its store had that value", id, z, o)
 	if bytes.Contains(s.initialSnapshot, []byte(o.Value)) {
 		return observed(f.Label, SnapshotNotRead, s.startedAt, id,
 			"%s; server %d restarted at %s with a snapshot that contains that value", f.Text, id, seconds(s.startedAt))
 	}
-	f.Written = o.Value
+	f.Written, f.Read = o.Value, &rules.Read{Key: z.Key, RepliedAt: got.handled, IfStored: stored}
 	return f
+}
+
+// isValueWith reports whether a field of a reply is the value that was read, and contains a text.
+func isValueWith(field leaf, text string) bool {
+	return strings.Contains(strings.ToLower(field.name), "val") && strings.Contains(field.text, text)
 }
 
 // acknowledgedEarly finds a write that was acknowledged although it was not committed.

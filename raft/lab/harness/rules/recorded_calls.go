@@ -1,0 +1,62 @@
+package rules
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"tabraft/raft/lab/harness/record"
+)
+
+// This file has the queries about a server that calls its peers in turn, so that one call holds up the next.
+
+// waitsInLoop asks for the call that sent the event's request, and for the line of the loop that waits for it.
+func waitsInLoop(q *chainBuilder) {
+	if q.event.mark.Step == nil || q.event.mark.Step.Last.Stack == nil {
+		return
+	}
+	call := q.event.mark.Step.Last
+	line := call
+	for line.Caller != nil && line.InFunction(isLoop) == nil {
+		line = callerOf(line)
+	}
+	if line.Site != call.Site && line.InFunction(isLoop) != nil {
+		q.add(line, "waited here, so its loop did not reach the next server").isPlace = true
+	}
+	q.add(call, "waited for the reply of "+q.nameOf(q.server(int(q.event.peer)))).isPlace = true
+}
+
+// isLoop selects range loops, and the conditions that compare an index with the number of peers.
+func isLoop(s *record.Site) bool {
+	return strings.HasPrefix(s.Text, "for ") || strings.Contains(s.Text, " < ") && strings.Contains(s.Text, "peers")
+}
+
+// addWaitingHeartbeat adds the AppendEntries for which the event's server was waiting at a time, if it calls its peers
+// in turn. A server that calls them in parallel waits for disconnected peers too, but that does no harm.
+func (q *chainBuilder) addWaitingHeartbeat(at time.Duration) {
+	if !q.callsInTurn(appendEntries) {
+		return
+	}
+	leader := q.event.server
+	waiting := lastEvent(q.history, func(e *event) bool {
+		return e.server == leader && e.is(sent, appendEntries) && e.at < at-longWait && isPending(q.history, e, at)
+	})
+	if waiting != nil {
+		event := q.event
+		q.event = waiting
+		waitsInLoop(q)
+		q.event = event
+	}
+}
+
+// callsInTurn reports whether a goroutine has gone from one peer's reply straight to a request for another peer.
+func (b *recordingBuilder) callsInTurn(rpc rpcKind) bool {
+	repliedBy := map[*record.Step]int8{}
+	return slices.ContainsFunc(b.history, func(e event) bool {
+		if e.is(replied, rpc) && e.mark.Step != nil {
+			repliedBy[e.mark.Step] = e.peer
+		}
+		peer, followsReply := repliedBy[e.mark.Step]
+		return e.is(sent, rpc) && followsReply && peer != e.peer
+	})
+}
