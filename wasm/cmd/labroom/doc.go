@@ -7,9 +7,9 @@
 // two browsers that take the same seat. A page can run extra seats besides its own, each with its own instance of this
 // program, and hands an extra seat over when a new tab asks for it (see package disk).
 //
-// Read room.go (message routing), cuts.go (partitions), share.go (distribution of the program), saved.go (persistence)
-// and view.go (the state for the page). These are tested natively. The _js.go files connect them to the browser,
-// starting with main_js.go.
+// Read room.go (message routing), cuts.go (partitions), commands.go (forwarding to the leader), share.go (distribution
+// of the program), saved.go (persistence) and view.go (the state for the page). These are tested natively. The _js.go
+// files connect them to the browser, starting with main_js.go.
 package main
 
 func main() {

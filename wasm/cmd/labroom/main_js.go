@@ -139,6 +139,8 @@ func (t *tab) roomConfig() Config {
 		Send:    func(seat int, message []byte) bool { return t.mesh.Send(t.ids[seat], message) },
 		Deliver: func(seat int, frame []byte) { t.post("frame", seat, browser.Array(frame)) },
 		Down:    func(seat int) { t.post("down", seat) },
+		Start:   func(number int, command string) { t.post("start", number, command) },
+		Answer:  func(number int, text string, failed bool) { t.notify("answer", number, text, failed) },
 		Run: func(program uint64, packed []byte) {
 			// Disconnect the old program at once. A busy page may stop it late, and until then its RPCs would be
 			// attributed to the new program.
@@ -192,6 +194,8 @@ func (t *tab) handlePage(message js.Value) {
 		}
 	case "cut":
 		t.room.Cut(message.Index(1).Int(), message.Index(2).Int(), message.Index(3).Bool())
+	case "forward":
+		t.room.ForwardCommand(message.Index(3).Int(), message.Index(1).Int(), message.Index(2).String())
 	case "begin":
 		t.serve(uint64(message.Index(1).Float()), message.Index(2))
 	case "end":

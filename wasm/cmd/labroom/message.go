@@ -24,6 +24,9 @@ const (
 	msgDigest                  // body is a Digest as JSON
 	msgChunkRequest            // requests the packed program, starting at offset
 	msgChunk                   // body is the chunk of the packed program that starts at offset
+	msgCommand                 // body is a command for Start, and offset numbers the request
+	msgResult                  // body is the answer to the msgCommand with the same offset
+	msgError                   // like msgResult, but body says why the command failed
 )
 
 const (

@@ -29,6 +29,10 @@ type Config struct {
 	// tab. Down tells that server that a seat has become unreachable.
 	Deliver func(seat int, frame []byte)
 	Down    func(seat int)
+	// Start passes a command from another seat to the student's server, whose answer must go to Room.Answered. Answer
+	// gives the page the answer to one of its requests.
+	Start  func(number int, command string)
+	Answer func(number int, text string, failed bool)
 	// Run replaces the student's program that this tab runs with the given one.
 	Run func(program uint64, packed []byte)
 	// OnFrame is called for each frame that the local server sends or receives, for display.
@@ -109,9 +113,8 @@ func (r *Room) Forward(to int, frame []byte) {
 	}
 	r.mu.Lock()
 	number := r.share.Number
-	open := r.seats[to].Up && !r.own.Cuts.has(r.cfg.Me, to)
 	r.mu.Unlock()
-	sent := open && r.send(to, message{kind: msgFrame, program: number, body: frame})
+	sent := r.reaches(to) && r.send(to, message{kind: msgFrame, program: number, body: frame})
 	r.cfg.OnFrame(r.cfg.Me, to, f, !sent)
 	if !sent && f.Kind == room.Request {
 		r.cfg.Deliver(to, refusal(f))
@@ -148,6 +151,10 @@ func (r *Room) Receive(from int, b []byte) {
 		r.reply(from, func() message { return r.share.serveChunk(m) })
 	case msgChunk:
 		r.receiveChunk(from, m)
+	case msgCommand:
+		r.receiveCommand(from, m)
+	case msgResult, msgError:
+		r.cfg.Answer(m.offset, string(m.body), m.kind == msgError)
 	}
 }
 

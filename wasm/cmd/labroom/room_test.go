@@ -2,6 +2,8 @@ package main
 
 import (
 	"bytes"
+	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -23,6 +25,8 @@ type openTab struct {
 	packed []byte
 	frames []room.Frame
 	down   []int
+	// answers has the page's answers. The tab's program accepts each command but "bad".
+	answers []string
 }
 
 func (t *openTab) got() []room.Frame {
@@ -76,6 +80,14 @@ func openTabs(t *testing.T, seats, loses int) []*openTab {
 				this.runs, this.packed = append(this.runs, program), packed
 			},
 			OnFrame: func(int, int, room.Frame, bool) {},
+			Start: func(number int, command string) {
+				this.Answered(number, fmt.Sprintf("S%d got %s", me, command), command == "bad")
+			},
+			Answer: func(number int, text string, failed bool) {
+				this.mu.Lock()
+				defer this.mu.Unlock()
+				this.answers = append(this.answers, fmt.Sprintf("%d: %s, %t", number, text, failed))
+			},
 		})
 	}
 	for me, this := range tabs {
@@ -250,4 +262,32 @@ func TestGroupsDoNotDisagree(t *testing.T) {
 	if got := safetyViolation([]Seat{{Digest: leader}, {Digest: leader}, {}}); !strings.Contains(got, "both lead") {
 		t.Errorf("%q", got)
 	}
+}
+
+func TestAnswerToAForwardedCommandReachesOnlyItsSender(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tabs := openTabs(t, 3, 0)
+		tabs[1].SetStatus("{}", "")
+		forward := func(from, to, number int, command string) {
+			tabs[from].ForwardCommand(to, number, command)
+			runFor(time.Second, tabs...)
+		}
+		forward(0, 1, 1, "a")
+		forward(2, 1, 1, "bad")
+		forward(0, 2, 2, "b")
+		tabs[1].Answered(1, "own", false)
+		tabs[0].Cut(0, 1, true)
+		forward(0, 1, 3, "c")
+		for seat, want := range [][]string{
+			{"1: S1 got a, false", "2: S2 is not running, true", "3: S0 cannot reach S1, true"},
+			{"1: own, false"},
+			{"1: S1 got bad, true"},
+		} {
+			tabs[seat].mu.Lock()
+			if got := tabs[seat].answers; !slices.Equal(got, want) {
+				t.Errorf("S%d got %q, want %q", seat, got, want)
+			}
+			tabs[seat].mu.Unlock()
+		}
+	})
 }

@@ -52,7 +52,7 @@ func (t *tab) handleProgram(program uint64, message js.Value) {
 		state, snapshot := browser.Bytes(message.Index(1), maxSaved), browser.Bytes(message.Index(2), maxSaved)
 		go t.save(t.port, program, state, snapshot)
 	case "answer":
-		t.notify("answer", message.Index(1), message.Index(2), message.Index(3))
+		t.room.Answered(message.Index(1).Int(), message.Index(2).String(), message.Index(3).Truthy())
 	}
 }
 

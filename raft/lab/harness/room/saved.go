@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"sync"
+	"time"
 
 	"tabraft/raft/lab/tester"
 )
@@ -22,8 +23,17 @@ type saved struct {
 	// These statistics have their own lock, so that a digest never waits for a save.
 	mu    sync.Mutex
 	saves int
-	sizes [2]int // the sizes of the state and the snapshot, in bytes
+	sizes [2]int        // the sizes of the state and the snapshot, in bytes
+	began time.Time     // when the save in progress began, or zero
+	spent time.Duration // in all finished saves
+	// slowest is the longest of the recent saves, which ended at slowestAt.
+	slowest   time.Duration
+	slowestAt time.Time
 }
+
+// recentSave is how long a slow save is remembered. A Raft saves nothing while it is idle, so it would otherwise be
+// reported until the next command.
+const recentSave = 10 * time.Second
 
 var errSaved = errors.New("the stored snapshot is damaged")
 
@@ -65,7 +75,50 @@ func (s *saved) saveConfigs(configs []byte) {
 func (s *saved) save() {
 	all := make([]byte, 0, binary.MaxVarintLen64+len(s.configs)+len(s.snapshot))
 	all = binary.AppendUvarint(all, uint64(len(s.configs)))
+	s.mu.Lock()
+	s.began = time.Now()
+	s.mu.Unlock()
 	s.store.Save(s.state, append(append(all, s.configs...), s.snapshot...))
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	took := time.Since(s.began)
+	s.began, s.spent = time.Time{}, s.spent+took
+	if took >= min(s.slowest, slowSave) || time.Since(s.slowestAt) > recentSave {
+		s.slowest, s.slowestAt = took, time.Now()
+	}
+}
+
+// durations returns the time that all saves have taken, and that of a recent slow one. Both include a save in progress.
+func (s *saved) durations() (total, slowest time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.began.IsZero() {
+		slowest = time.Since(s.began)
+	}
+	total = s.spent + slowest
+	if time.Since(s.slowestAt) <= recentSave {
+		slowest = max(slowest, s.slowest)
+	}
+	return total, slowest
+}
+
+// A stopwatch measures time with and without the saves, during which a correct Raft holds its lock.
+type stopwatch struct {
+	saved *saved
+	began time.Time
+	spent time.Duration // in saves, before began
+}
+
+func (s *saved) startStopwatch() *stopwatch {
+	spent, _ := s.durations()
+	return &stopwatch{s, time.Now(), spent}
+}
+
+func (w *stopwatch) withSaves() time.Duration { return time.Since(w.began) }
+
+func (w *stopwatch) withoutSaves() time.Duration {
+	spent, _ := w.saved.durations()
+	return w.withSaves() - (spent - w.spent)
 }
 
 // stats returns the number of saves, and the sizes in bytes of the last saved state and snapshot.

@@ -18,8 +18,10 @@ const (
 	// Shorter intervals would cost too much CPU, because one tab may run six servers.
 	pollInterval   = 100 * time.Millisecond
 	reportInterval = 200 * time.Millisecond
-	// blockedAfter is the time after which a call of GetState counts as blocked.
+	// blockedAfter is the time after which a call of GetState counts as blocked. Time spent in Save does not count.
 	blockedAfter = 2 * time.Second
+	// slowSave is the duration of a save that is reported, because it can outlast an election timeout.
+	slowSave = 300 * time.Millisecond
 	// maxCommand limits a command, or a key and its value together, in bytes.
 	maxCommand = 4 << 10
 	// maxComplaints limits the number of distinct messages in Digest.Complaints.
@@ -32,6 +34,7 @@ var (
 	ErrNoSnapshots = errors.New("this Raft has no Snapshot method")
 	ErrNothing     = errors.New("nothing has been applied since the last snapshot")
 	ErrNotSaved    = errors.New("your Snapshot has not saved the snapshot in the Persister, which is part D of the lab")
+	ErrStart       = errors.New("your Start returned false on the leader. Start is part B of the lab")
 	ErrDatabase    = errors.New("this room runs a database: use get, put or append")
 	ErrKey         = errors.New("the key must not be empty, and key and value together must fit in 4096 bytes")
 	ErrNoDatabase  = errors.New("this room runs a Raft without a database")
@@ -74,6 +77,8 @@ type Digest struct {
 	Snap    int              `json:"snapshot"` // bytes of the snapshot
 	RPCs    map[string]Count `json:"rpcs"`
 	Bytes   int64            `json:"bytes"` // total size of the arguments and replies sent
+	// SlowSaveMs is set while saves hold the server up. It is the duration of a recent one, in milliseconds.
+	SlowSaveMs int64 `json:"slowSaveMs,omitempty"`
 	// Forgot is set if the server has restarted without any saved state, and still saves nothing.
 	Forgot bool `json:"forgot,omitempty"`
 	// Candidate is inferred from the server's messages, because GetState does not distinguish a candidate from a
@@ -104,7 +109,7 @@ type Server struct {
 	mu         sync.Mutex
 	term       int
 	leader     bool
-	asked      time.Time // when the pending call of GetState began, or zero
+	asking     *stopwatch // measures the pending call of GetState, or is nil
 	complaints []string
 }
 
@@ -157,11 +162,11 @@ func NewServer(ctx context.Context, cfg Config) (*Server, error) {
 func (s *Server) poll(ctx context.Context) {
 	for pause(ctx, pollInterval) {
 		s.mu.Lock()
-		s.asked = time.Now()
+		s.asking = s.saved.startStopwatch()
 		s.mu.Unlock()
 		term, leader := s.program.GetState()
 		s.mu.Lock()
-		s.term, s.leader, s.asked = term, leader, time.Time{}
+		s.term, s.leader, s.asking = term, leader, nil
 		s.mu.Unlock()
 	}
 }
@@ -193,7 +198,14 @@ func (s *Server) digest() Digest {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	d.Term, d.Leader, d.Blocked = s.term, s.leader, !s.asked.IsZero() && time.Since(s.asked) > blockedAfter
+	d.Term, d.Leader = s.term, s.leader
+	isLate := s.asking != nil && s.asking.withSaves() > blockedAfter
+	d.Blocked = isLate && s.asking.withoutSaves() > blockedAfter
+	// Many short saves in a row can keep GetState waiting too.
+	waitsForSaves := isLate && s.asking.withoutSaves() < s.asking.withSaves()/2
+	if _, slowest := s.saved.durations(); slowest >= slowSave || waitsForSaves {
+		d.SlowSaveMs = max(1, slowest.Milliseconds())
+	}
 	d.Candidate = !d.Leader && s.peers.campaigning(d.Term)
 	d.Complaints = append([]string{}, s.complaints...)
 	return d
@@ -211,7 +223,8 @@ func (s *Server) Receive(seat int, frame []byte) {
 // Down fails the pending calls to a seat whose connection was lost.
 func (s *Server) Down(seat int) { s.peers.failCallsTo(seat) }
 
-// Start calls Start on a bare Raft, and blocks until it returns.
+// Start calls Start on a bare Raft, and blocks until it returns. The error is ErrStart if Start refuses the command
+// although the server leads the same term before and after the call.
 func (s *Server) Start(command string) (index, term int, leader bool, err error) {
 	rf, ok := s.program.(*bareRaft)
 	switch {
@@ -220,7 +233,13 @@ func (s *Server) Start(command string) (index, term int, leader bool, err error)
 	case len(command) == 0 || len(command) > maxCommand:
 		return 0, 0, false, ErrCommand
 	}
+	before, led := rf.GetState()
 	index, term, leader = rf.Start(command)
+	if led && !leader {
+		if after, leads := rf.GetState(); leads && after == before {
+			return index, term, false, ErrStart
+		}
+	}
 	return index, term, leader, nil
 }
 
@@ -235,7 +254,8 @@ func (s *Server) Snapshot() (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	for began := time.Now(); time.Since(began) < blockedAfter; time.Sleep(pollInterval) { // a Raft may save it later
+	// A Raft may save the snapshot later.
+	for waited := s.saved.startStopwatch(); waited.withoutSaves() < blockedAfter; time.Sleep(pollInterval) {
 		if saved, err := decodeSnapshot(s.persister.ReadSnapshot()); err == nil && saved.Index >= index {
 			return index, nil
 		}

@@ -1,7 +1,7 @@
 // The banner of a lab room: what the cluster is doing now, and the one thing to try next. Every statement is computed
 // from the reported state of the servers.
 
-import { count } from "../../ui/labels";
+import { count, duration } from "../../ui/labels";
 import type { RoomState } from "./api";
 import { crashedByUser } from "./labels";
 import type { RoomModel, Status } from "./model";
@@ -24,11 +24,28 @@ export function advise(model: RoomModel): Advice {
   if (hanging) return { details, ...hanging };
   const fault = faultAdvice(model, state),
     pending = pendingText(model, state, Date.now()),
-    forgotten = forgottenText(model, state);
+    disk = slowDiskText(model, state);
   // An experiment is suggested only while the student's program keeps up with the last one.
-  const advice: Advice = fault ?? (pending ? { text: "" } : withoutFault(model, state));
-  if (!pending && !forgotten) return { details, ...advice };
-  return { details, ...advice, text: sentences(forgotten, pending, advice.text), tone: "warning" };
+  const {
+    text,
+    lead = "",
+    remarks = "",
+    ...advice
+  }: Situation = fault ?? (pending ? { text: "" } : withoutFault(model, state));
+  const isAlarming = pending !== "" || disk !== "" || model.events.behind.length > 0;
+  const ordered = model.events.latestFirst({
+    restart: restartText(model),
+    pending,
+    disk,
+    ...(fault ? { fault: text, election: lead } : { election: text }),
+  });
+  return { details, ...advice, text: sentences(...ordered, remarks), ...(isAlarming && { tone: "warning" }) };
+}
+
+/** Advice whose sentence about the leader is separate, because it may be newer than `text`. `remarks` come last. */
+interface Situation extends Advice {
+  lead?: string;
+  remarks?: string;
 }
 
 /** Reports servers whose GetState does not return. Their last role and term are no longer true. */
@@ -42,12 +59,21 @@ function hangingAdvice(model: RoomModel, state: RoomState): Advice | undefined {
 }
 
 /** Says which servers have lost their state in a restart, or returns "". */
-function forgottenText({ seats }: RoomModel, state: RoomState): string {
-  const forgot = [...seats.keys()].filter((seat) => raftOf(state, seat)?.forgot);
-  if (forgot.length === 0) return "";
+function restartText({ events: { behind, recovered } }: RoomModel): string {
+  const restarted = "restarted without having persisted anything";
+  const forgot = "forgot everything: term, vote and log";
+  if (behind.length > 0) return `${servers(behind)} ${restarted}, and so ${forgot}. Part C of the lab fixes this.`;
+  if (recovered.length === 0) return "";
+  return `${servers(recovered)} ${restarted}, and then caught up. Part C of the lab adds persistence.`;
+}
+
+/** Says on which servers Save is slow, or returns "". */
+function slowDiskText({ slowSavers }: RoomModel, state: RoomState): string {
+  if (slowSavers.length === 0) return "";
+  const slowest = Math.max(...slowSavers.map((seat) => raftOf(state, seat)!.slowSaveMs!));
   return (
-    `${servers(forgot)} restarted without having persisted anything, and so forgot everything: term, vote and log. ` +
-    "Part C of the lab fixes this."
+    `The disk is slow: Save has taken up to ${duration(slowest)} on ${servers(slowSavers)}. ` +
+    "Any Raft must wait for it, so elections and commands can be late."
   );
 }
 
@@ -80,7 +106,11 @@ function startupAdvice(model: RoomModel, state: RoomState): Advice | undefined {
   const starting = seats.filter(
     (seat) => !raftOf(state, seat) && (model.local(seat)!.runs || !model.local(seat)!.why.line),
   );
-  return starting.length > 0 ? { text: `Starting ${servers(starting)}…` } : undefined;
+  if (starting.length === 0) return undefined;
+  // A server that waits for a slow disk can miss so many keepalives that it seems to be gone.
+  const disk = slowDiskText(model, state);
+  if (disk) return { text: `${disk} ${servers(starting)} ${are(starting)} not responding.`, tone: "warning" };
+  return { text: `Starting ${servers(starting)}…` };
 }
 
 /** Returns the action that brings back one of the stopped servers, if this tab can do that. */
@@ -96,7 +126,7 @@ function restart(model: RoomModel, stopped: readonly number[]): Pick<Advice, "ac
  * Returns the banner's advice about crashes and partitions. A group without a majority is reported before a group that
  * has only lost a server.
  */
-function faultAdvice(model: RoomModel, state: RoomState): Advice | undefined {
+function faultAdvice(model: RoomModel, state: RoomState): Situation | undefined {
   const { groups, sharding } = model,
     stoppedIn = ({ seats, running }: Group) => seats.filter((seat) => !running.includes(seat));
   const group =
@@ -139,13 +169,11 @@ function faultAdvice(model: RoomModel, state: RoomState): Advice | undefined {
       ? "The majority has no leader yet."
       : `S${leader} leads the majority in term ${raftOf(state, leader)!.term}.`;
   if (isolated.length > 0)
-    return {
-      text: sentences(`${servers(isolated)} ${are(isolated)} cut off.`, lead, remarks),
-      tone: "warning",
-      ...heal,
-    };
+    return { text: `${servers(isolated)} ${are(isolated)} cut off.`, lead, remarks, tone: "warning", ...heal };
   return {
-    text: sentences(`${size}, which is enough.`, lead, remarks, unreachableReason(model, state)),
+    text: `${size}, which is enough.`,
+    lead,
+    remarks: sentences(remarks, unreachableReason(model, state)),
     ...restart(model, stopped),
   };
 }
@@ -172,7 +200,7 @@ function unreachableReason({ parts, seats }: RoomModel, { beyond, signaling }: R
 
 function withoutFault(model: RoomModel, state: RoomState): Advice {
   const step = nextStep(model, state);
-  if (!model.unstable) return step;
+  if (!model.unstable || model.slowSavers.length > 0) return step;
   const text =
     "Terms keep rising because heartbeats arrive after the election timeout. " +
     "Either this computer is overloaded, or the Raft sends too few heartbeats.";
@@ -188,7 +216,6 @@ function nextStep(model: RoomModel, state: RoomState): Advice {
     raft = raftOf(state, leader)!,
     text = `S${leader} is the leader of term ${raft.term}.`;
   if (raft.database ? raft.database.keys === 0 : raft.index === 0) {
-    if (!raft.database && !model.local(leader)) return { text: `${text} Send it a command in its tab.` };
     const action = enter(
       model,
       ...((raft.database ? ["Write a key", "put x 1"] : ["Send a command", "hello"]) as [string, string]),

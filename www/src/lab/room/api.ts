@@ -11,6 +11,7 @@ export type ToProgram =
   | ["begin", number: number, port: MessagePort] // the student's program has started on this port
   | ["end", why: string] // the student's program has ended
   | ["start" | "snapshot", number: number, command: string] // calls the student's method
+  | ["forward", number: number, command: string, seat: number] // calls Start on another seat
   | ["ask", number: number, operation: string] // a ClientRequest as JSON, for the student's Clerk
   | ["cut", a: number, b: number, on: boolean]; // cuts the link between two servers, or restores it
 
@@ -20,7 +21,7 @@ export type FromProgram =
   | ["run", number: number, packed: Uint8Array<ArrayBuffer>] // the room has switched to this program
   | ["refused", why: string] // the reason why an offer was refused
   | ["broken", why: string] // the server in this tab cannot continue
-  | ["answer", number: number, text: string, failed: boolean] // the answer to start, snapshot or ask
+  | ["answer", number: number, text: string, failed: boolean] // the answer to start, forward, snapshot or ask
   | ["seen", from: number, to: number, method: string, reply: boolean, term: number, entries: number, lost: boolean]
   | ["remember", key: string, value: string] // a value to keep across a reload
   | ["again"]; // this server has lost its seat to another tab
@@ -97,8 +98,10 @@ export interface Raft {
   term: number;
   leader: boolean;
   candidate?: boolean;
-  /** True if a call of GetState has not returned for a while. */
+  /** True if a call of GetState has not returned for a while, apart from the time spent in Save. */
   blocked: boolean;
+  /** Present while saves hold the server up: the duration of a recent one, in milliseconds. */
+  slowSaveMs?: number;
   /** The last applied index, and a hash of everything that was applied. */
   index: number;
   hash: string;

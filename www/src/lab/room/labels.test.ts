@@ -7,17 +7,17 @@ import { parseRequest, refusal, shortPairText, status, withRoleName } from "./la
 const seat = (term: number, leader: boolean, more = {}) =>
   ({ up: true, ageMs: 0, digest: { raft: { term, leader, ...more } } }) as Seat;
 
-test("a rejected command is redirected only to a leader that can reach a majority", () => {
+test("a rejection names only a leader that can reach a majority, and never blames Start", () => {
   const seats = [seat(2, false), seat(2, false), seat(2, true)];
-  assert.match(refusal({ seats, cuts: [] }, 2), /although S2 is the leader. Start is part B/);
-  assert.equal(refusal({ seats, cuts: [] }, 0), "rejected: S2 is the leader. Send the command in its tab");
+  assert.match(refusal({ seats, cuts: [] }, 2), /which was the leader at its last report$/);
+  assert.equal(refusal({ seats, cuts: [] }, 0), "rejected: S0 is cut off from the leader, S2");
   const cuts: [number, number][] = [
     [0, 2],
     [1, 2],
   ];
   assert.equal(refusal({ seats, cuts }, 0), "rejected: the majority has no leader yet");
   assert.equal(refusal({ seats, cuts: [...cuts, [0, 1]] }, 0), "rejected: no server can reach a majority");
-  assert.match(refusal({ seats: [seat(2, false), seat(1, true), seat(2, true)], cuts: [] }, 0), /S2 is the leader/);
+  assert.match(refusal({ seats: [seat(2, false), seat(1, true), seat(2, true)], cuts: [] }, 0), /the leader, S2/);
 });
 
 test("numeric roles are shown with their names", () => {

@@ -4,7 +4,7 @@ import { splitWords } from "../../ui/console-syntax";
 import { duration } from "../../ui/labels";
 import { ownValue } from "../../ui/own";
 import type { ClientRequest, Operation, Raft, Seat } from "./api";
-import { groupOf, type Network, raftOf, silentAfter } from "./quorum";
+import { groupOf, type Network, silentAfter } from "./quorum";
 
 /** The reason given for a server that the user has crashed. */
 export const crashedByUser = "you crashed it";
@@ -37,12 +37,14 @@ export function withRoleName(raft: Raft): Record<string, string> {
   return Object.fromEntries(Object.entries(raft.variables ?? {}).map(named));
 }
 
-/** Explains why Start at a server has rejected a command. */
+/**
+ * Explains why Start at a server has rejected a command. The last reports may be older than an election, so they cannot
+ * show that Start was wrong to do so.
+ */
 export function refusal(network: Network, seat: number): string {
-  if (raftOf(network, seat)?.leader)
-    return `Start returned false although S${seat} is the leader. Start is part B of the lab`;
   const { leader, available } = groupOf(network);
-  if (leader >= 0) return `rejected: S${leader} is the leader. Send the command in its tab`;
+  if (leader === seat) return `rejected: Start returned false at S${seat}, which was the leader at its last report`;
+  if (leader >= 0) return `rejected: S${seat} is cut off from the leader, S${leader}`;
   return available ? "rejected: the majority has no leader yet" : "rejected: no server can reach a majority";
 }
 

@@ -36,6 +36,7 @@ function setUp(
     crash: () => {},
     start: async () => {},
     ask: async (word: string, command = "") => answer(word, command),
+    forward: async (to: number, command: string) => answer(`forward to S${to}`, command),
   };
   const model = new RoomModel({
     server,
@@ -79,7 +80,7 @@ test("the advice follows a leader that is cut off, until the network is healed",
     "S2 is cut off. The majority has no leader yet. S2 can still act as leader, but cannot commit.",
   );
   update({ cuts, seats: [seat(4, true), seat(4, false), seat(3, true)] });
-  assert.match(advise(model).text, /^S2 is cut off. S0 leads the majority in term 4\./);
+  assert.match(advise(model).text, /^S0 leads the majority in term 4\. S2 is cut off\./);
   advise(model).action!.run();
   assert.deepEqual(told.splice(0), [
     ["cut", 2, 0, false],
@@ -185,6 +186,40 @@ test("the console sends a command to the leader if this tab runs it", async () =
   assert.equal(await model.execute("hello"), "index 1, term 1, at S1");
 });
 
+test("a tab without the leader forwards a command, unless it is cut off from the leader", async () => {
+  const { model, update } = setUp([seat(1, false), seat(1, true), seat(1, false)], {
+    answer: (word) => (word === "forward to S1" ? "index 1, term 1" : ""),
+  });
+  assert.equal(await model.execute("hello"), "index 1, term 1, forwarded to the leader, S1");
+  assert.equal(model.started?.seat, 1);
+  update({ cuts: [[0, 1]] });
+  await assert.rejects(model.execute("hello"), /S0 is cut off from the leader, S1/);
+});
+
+/** Lets mocked time pass in small steps, so that promises settle in between. */
+async function pass(ms: number): Promise<void> {
+  for (let passed = 0; passed < ms; passed += 50) {
+    await new Promise((resolve) => setImmediate(resolve));
+    mock.timers.tick(50);
+  }
+}
+
+test("a command waits for an election, but neither for a leader nor for its answer forever", async (t) => {
+  mock.timers.enable({ apis: ["setTimeout"] });
+  t.after(() => mock.timers.reset());
+  const { model, update, server } = setUp([seat(1, false), seat(1, false), vacant], {
+    answer: (word) => (word === "start" ? "" : "index 1, term 2"),
+  });
+  await Promise.all([assert.rejects(model.execute("early"), /has no leader yet/), pass(6000)]);
+  const reply = model.execute("hello");
+  await pass(1000);
+  update({ seats: [seat(2, false), seat(2, true), vacant] });
+  await pass(500);
+  assert.match(await reply, /forwarded to the leader, S1/);
+  server.forward = () => new Promise(() => {});
+  await Promise.all([assert.rejects(model.execute("lost"), /has not answered.*may still be committed/), pass(8000)]);
+});
+
 test("operations of all clients are sorted by start time, with pending ones first", () => {
   const { model } = setUp([
     seat(1, true, [
@@ -220,8 +255,8 @@ test("the console calls the student's Clerk, or Start if there is no service", a
   ] as const) {
     await assert.rejects(model.execute(line), why);
   }
-  const alone = setUp([seat(1, false), seat(1, true)], { answer });
-  await assert.rejects(alone.model.execute("put x 1"), /rejected: S1 is the leader/);
+  const alone = setUp([seat(1, false), vacant], { answer });
+  await assert.rejects(alone.model.execute("put x 1"), /rejected: no server can reach a majority/);
   assert.equal(asked.at(-1), "start put x 1");
 });
 
@@ -388,4 +423,59 @@ test("a server that hangs is reported in place of its last role", () => {
   const { model } = setUp([applied(true, [], { blocked: true }), applied(false, []), vacant]);
   assert.match(advise(model).text, /^GetState does not return on S0/);
   assert.doesNotMatch(advise(model).text, /leads/);
+});
+
+test("a slow disk is named, and the student's code is not blamed for what it delays", async () => {
+  const slow = (term: number) => [true, false, false].map((leader) => applied(leader, [], { term, slowSaveMs: 700 }));
+  const { model, update } = setUp(slow(1), { answer: () => "index 1, term 9" });
+  for (let term = 2; term < 10; term++) update({ seats: slow(term) });
+  assert.match(advise(model).text, /The disk is slow: Save has taken up to 700.ms on S0, S1 and S2\./);
+  assert.doesNotMatch(advise(model).text, /lock|heartbeats/);
+  await model.execute("hello");
+  assert.doesNotMatch(pendingText(model, model.state!, Date.now() + pendingAfter), /part B/);
+  update({ seats: [applied(true, [], { blocked: true, slowSaveMs: 700 }), ...slow(9).slice(1)] });
+  assert.match(advise(model).text, /^GetState does not return on S0/);
+  update({ seats: [{ ...slow(9)[0]!, up: false }, ...slow(9).slice(1)] });
+  assert.match(advise(model).text, /^The disk is slow.* S0 is not responding\.$/);
+  update({ seats: [true, false, false].map((leader) => applied(leader, ["hello"], { term: 9 })) });
+  assert.doesNotMatch(advise(model).text, /disk/);
+});
+
+test("a command's term is not said to have ended because Start returned a wrong one", async () => {
+  const seats = [true, false, false].map((leader) => applied(leader, [], { term: 3 }));
+  const { model } = setUp(seats, { answer: () => "index 1, term -1" });
+  await model.execute("hello");
+  assert.match(pendingText(model, model.state!, Date.now() + pendingAfter), /waits for the leader, S0/);
+});
+
+test("the banner begins with the latest event, and drops what is no longer true", () => {
+  const leader = applied(true, ["a"]),
+    follower = applied(false, ["a"]);
+  const { model, update } = setUp([leader, follower, follower]);
+  const after = (...seats: Seat[]) => {
+    update({ seats, me: 2 });
+    return advise(model).text;
+  };
+  const restarted = (commands: string[], more = {}) => applied(false, commands, { forgot: true, ...more });
+  assert.match(after(leader, vacant, follower), /^The cluster has 2 of 3 servers running, which is enough. S0 leads/);
+  assert.match(after(leader, restarted([]), follower), /^S1 restarted .* forgot everything/);
+  assert.match(after(leader, restarted(["a"]), follower), /^S1 restarted [^.]*, and then caught up\. Part C/);
+  assert.equal(advise(model).tone, undefined);
+  assert.match(after(vacant, restarted(["a"]), restarted([])), /^S2 restarted .* forgot everything.* no leader yet\.$/);
+  assert.match(
+    after(vacant, restarted(["a"], { term: 2, leader: true }), restarted([], { term: 2 })),
+    /^S1 leads the majority in term 2\. S2 restarted/,
+  );
+  after(vacant, restarted(["a"], { term: 2, leader: true }), restarted(["a"], { term: 2 }));
+  assert.equal(
+    after(vacant, restarted(["a", "b"], { term: 2, leader: true }), restarted(["a"], { term: 2 })),
+    "S1 leads the majority in term 2. The cluster has 2 of 3 servers running, which is enough.",
+  );
+});
+
+test("an election comes first even if the old leader's end is noticed after it", () => {
+  const { model, update } = setUp([seat(1, false), seat(1, false), seat(1, true)]);
+  update({ seats: [seat(2, true), seat(2, false), seat(1, true)] });
+  update({ seats: [seat(2, true), seat(2, false), { ...seat(1, true), up: false }] });
+  assert.match(advise(model).text, /^S0 leads the majority in term 2\. The cluster has 2 of 3/);
 });

@@ -3,7 +3,9 @@
 
 import { Emitter } from "../../ui/emitter";
 import type { Operation, Raft, RoomState, Seat, ToProgram } from "./api";
+import { RoomEvents } from "./events";
 import { checkAppends, formatReply, helpText, parseRequest, refusal } from "./labels";
+import { pendingText } from "./pending";
 import { type Group, groupOf, isCut, raftOf } from "./quorum";
 import type { RoomServer } from "./server";
 import { type Sharding, shardingOf } from "./sharding";
@@ -13,7 +15,7 @@ export interface ClientOperation extends Operation {
   client: number;
 }
 
-/** A command that a bare Raft's Start has accepted in this tab. `at` is the time, as from Date.now(). */
+/** A command from this tab that a bare Raft's Start has accepted. `at` is the time, as from Date.now(). */
 export interface StartedCommand {
   text: string;
   index: number;
@@ -29,7 +31,7 @@ export interface Status {
   tone?: "warning" | "failed";
 }
 
-export type LocalServer = Pick<RoomServer, "runs" | "canRun" | "why" | "ask" | "crash" | "start">;
+export type LocalServer = Pick<RoomServer, "runs" | "canRun" | "why" | "ask" | "forward" | "crash" | "start">;
 
 /** The model's dependencies on the page. */
 export interface RoomDependencies {
@@ -66,6 +68,11 @@ const readEvery = 10;
 /** A cluster without faults counts as unstable if its term increases `terms` times within `within` milliseconds. */
 const churn = { terms: 4, within: 20_000 };
 
+/** A command waits for a leader for this many attempts, with a pause in milliseconds between them. */
+const retries = { attempts: 20, pause: 250 };
+/** A forwarded command waits this many milliseconds for its answer, like an RPC. */
+const forwardTimeout = 7000;
+
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
 export class RoomModel {
@@ -79,6 +86,7 @@ export class RoomModel {
   started: StartedCommand | undefined;
   /** The last report of each server, also of one that has stopped since. */
   lastKnown: (Raft | undefined)[] = [];
+  events = new RoomEvents();
   readonly changed = new Emitter();
   /** Emitted with a line that the console should run as if the user had typed it. */
   readonly entered = new Emitter<string>();
@@ -114,6 +122,11 @@ export class RoomModel {
     return this.#terms.some(({ rose }) => rose.length >= churn.terms);
   }
 
+  /** The running servers that are held up by slow saves. */
+  get slowSavers(): number[] {
+    return [...this.seats.keys()].filter((seat) => raftOf(this.state!, seat)?.slowSaveMs);
+  }
+
   /** Returns the server on a seat, if it belongs to this tab. */
   local(seat: number): LocalServer | undefined {
     return seat === this.state?.me ? this.parts.server : this.parts.extras.get(seat);
@@ -136,13 +149,19 @@ export class RoomModel {
       const rose = before.rose.filter((at) => Date.now() - at < churn.within);
       return { term, rose: term > before.term ? [...rose, Date.now()] : rose };
     });
-    if (state) this.#followCommands(state);
+    if (state) {
+      this.#followCommands(state);
+      this.events.update(state, this.groups, this.lastKnown, pendingText(this, state, Date.now()) !== "");
+    }
     this.changed.emit();
   }
 
   #followCommands(state: RoomState): void {
     const program = this.own?.program.number ?? this.#program;
-    if (program !== this.#program) [this.#program, this.lastKnown, this.started] = [program, [], undefined];
+    if (program !== this.#program) {
+      [this.#program, this.lastKnown, this.started] = [program, [], undefined];
+      this.events = new RoomEvents();
+    }
     this.lastKnown = this.seats.map(({ digest }, seat) => digest?.raft ?? this.lastKnown[seat]);
     const { running, isolated } = this.groups[0]!,
       { index = 0, seat = -1 } = this.started ?? {};
@@ -172,14 +191,42 @@ export class RoomModel {
   async execute(line: string): Promise<string> {
     if (this.hasDatabase && /^(help|\?)$/i.test(line)) return helpText(this.sharding !== undefined);
     if (this.hasDatabase) return formatReply(await this.ask(line));
-    const state = this.state!,
-      { leader, isolated } = this.groups[0]!,
-      seat = this.local(leader) ? leader : this.#clientSeat;
-    const accepted = await this.local(seat)!.ask("start", line);
-    if (!accepted) throw new Error(refusal(state, seat));
-    const [index = 0, term = 0] = (accepted.match(/\d+/g) ?? []).map(Number);
-    this.started = { text: line, index, term, seat, at: Date.now() };
-    return `${accepted}, at S${seat}${isolated.includes(seat) ? ", which cannot commit it without a majority" : ""}`;
+    // A refused command is in no log, so it is safe to try again while an election may be under way.
+    for (let attempt = 1; ; attempt++) {
+      const { seat, via } = this.#route,
+        reported = raftOf(this.state!, seat)?.term ?? 0;
+      const accepted = await (via === seat ? this.local(seat)!.ask("start", line) : this.#forward(line, via, seat));
+      const { leader, available, isolated } = this.groups[0]!;
+      if (accepted) {
+        const [index = 0, term = 0] = (accepted.match(/-?\d+/g) ?? []).map(Number);
+        // Start may return a wrong term, such as the skeleton's -1.
+        this.started = { text: line, index, term: Math.max(term, reported), seat, at: Date.now() };
+        if (via !== seat) return `${accepted}, forwarded to the leader, S${seat}`;
+        const warning = isolated.includes(seat) ? ", which cannot commit it without a majority" : "";
+        return `${accepted}, at S${seat}${warning}`;
+      }
+      const isCutOff = leader >= 0 ? this.#route.seat !== leader : !available;
+      if (isCutOff || attempt === retries.attempts) throw new Error(refusal(this.state!, seat));
+      await sleep(retries.pause);
+    }
+  }
+
+  /** The seat whose Start gets a command, and this tab's seat that passes it on. They differ if it is forwarded. */
+  get #route(): { seat: number; via: number } {
+    const { leader } = this.groups[0]!,
+      own = this.#clientSeat;
+    if (this.local(leader)) return { seat: leader, via: leader };
+    const via = [own, ...this.localSeats].find((seat) => leader >= 0 && !isCut(this.state!, seat, leader));
+    return via === undefined ? { seat: own, via: own } : { seat: leader, via };
+  }
+
+  async #forward(line: string, via: number, leader: number): Promise<string> {
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const silence = new Promise<never>((_, reject) => {
+      const text = `forwarded to S${leader}, which has not answered. The command may still be committed`;
+      timer = setTimeout(() => reject(new Error(text)), forwardTimeout);
+    });
+    return Promise.race([this.local(via)!.forward(leader, line), silence]).finally(() => clearTimeout(timer));
   }
 
   /**

@@ -122,6 +122,10 @@ function bannerOf(model: RoomModel): Panel {
     h("div", { class: "actions" }, line, primary),
     detail,
   );
+  // The console gives up the space that a long banner takes, so that the servers below it stay where they are.
+  new ResizeObserver(([entry]) =>
+    document.body.style.setProperty("--banner-height", `${entry!.contentRect.height}px`),
+  ).observe(element);
   return {
     element,
     draw: () => {

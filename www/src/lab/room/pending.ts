@@ -14,7 +14,7 @@ const servers = (seats: readonly number[]) => formatList(seats.map((seat) => `S$
 /** Returns a sentence about the write that has waited longest, or "" if none is pending. */
 export function pendingText(model: RoomModel, state: RoomState, now: number): string {
   const { started, groups, sharding } = model;
-  if (started && now - started.at >= pendingAfter) return aboutCommand(started, groups[0]!, state);
+  if (started && now - started.at >= pendingAfter) return aboutCommand(started, model, state);
   const waiting = model.seats.flatMap(({ up, ageMs, digest }, client) =>
     (up ? (digest?.raft?.database?.operations ?? []) : [])
       .filter(({ done, waitedMs }) => !done && waitedMs + ageMs >= pendingAfter)
@@ -26,8 +26,9 @@ export function pendingText(model: RoomModel, state: RoomState, now: number): st
   return `“${formatOperation(oldest)}” ${reason}.`;
 }
 
-function aboutCommand({ text, index, term, seat }: StartedCommand, group: Group, state: RoomState): string {
-  const command = `“${text}”, at index ${index},`,
+function aboutCommand({ text, index, term, seat }: StartedCommand, model: RoomModel, state: RoomState): string {
+  const group = model.groups[0]!,
+    command = `“${text}”, at index ${index},`,
     behind = group.running.filter((other) => raftOf(state, other)!.index < index);
   if (group.isolated.includes(seat)) return `${command} waits until S${seat} reaches a majority.`;
   if (behind.length < group.running.length) {
@@ -35,15 +36,16 @@ function aboutCommand({ text, index, term, seat }: StartedCommand, group: Group,
     if (late.every((other) => raftOf(state, other)!.forgot)) return `${command} has not reached ${servers(late)}.`;
     return `${command} is committed, and waits for ${servers(late)} to apply it.`;
   }
-  if (group.leader !== seat || raftOf(state, seat)!.term !== term)
+  // The server's last report may be older than the command, and then says nothing about the command's term.
+  const { term: reported } = raftOf(state, seat)!;
+  if (reported > term || (reported === term && group.leader >= 0 && group.leader !== seat))
     return (
       `${command} was accepted by S${seat} in term ${term}, which has ended, so it may be lost. ` +
       "Send another command: a leader commits an older entry only together with one of its own term."
     );
-  return (
-    `${command} waits for the leader, S${seat}, to replicate it, commit it and send it on applyCh. ` +
-    "A majority is connected, so the tests of part B can show which step is missing."
-  );
+  const waits = `${command} waits for the leader, S${seat}, to replicate it, commit it and send it on applyCh.`;
+  if (model.slowSavers.length > 0) return waits;
+  return `${waits} A majority is connected, so the tests of part B can show which step is missing.`;
 }
 
 function reasonOf({ asked, unanswered = -1 }: ClientOperation, { available, leader }: Group): string {

@@ -3,7 +3,7 @@
 // Every tab has one server of its own. A host tab also runs all other servers as extras, each until a new tab takes it
 // over. Each server has its own instance of the room's program (wasm/cmd/labroom), in a Worker.
 //
-// Read api.ts (the messages), quorum.ts, model.ts and advice.ts (the logic), and then page.ts (the elements).
+// Read api.ts (the messages), quorum.ts, model.ts, events.ts and advice.ts (the logic), then page.ts (the elements).
 
 import { hasWebRTC } from "../../client/peer-connection-host";
 import { loadProgram, loadScript } from "../../client/program";
@@ -185,7 +185,11 @@ async function loadDemo(): Promise<Uint8Array<ArrayBuffer>> {
 
 window.room = {
   state: () => model.state,
-  start: async (command) => server.ask("start", command),
+  start: (command) =>
+    server.ask("start", command).catch((error: Error) => {
+      if (error.message.includes("Start returned false")) return ""; // scripts get the same result for any refusal
+      throw error;
+    }),
   snapshot: async () => server.ask("snapshot"),
   stop: () => server.crash(),
   restart: () => void server.start(),

@@ -12,7 +12,8 @@ export class RoomSeat extends HTMLElement {
   #otherSeats: number[] = [];
   #status = h("span", { class: "state" });
   #location = h("span", { class: "place" });
-  #applied = h("span", { class: "applied", translate: "no" });
+  #contents = h("bdi", { dir: "ltr" });
+  #applied = h("span", { class: "applied", translate: "no" }, this.#contents);
   #crash = button("Crash", () => this.#model.local(this.#seat)?.crash(), {
     class: "danger",
     title: "The server loses its memory, and keeps what it has persisted",
@@ -21,7 +22,7 @@ export class RoomSeat extends HTMLElement {
   #disconnect = button("", () => this.#model.disconnect(this.#seat, !this.#disconnected));
   #move = button("", () => this.#model.parts.openTab(this.#seat), { title: "Closing that tab crashes the server" });
   #links = h("div", { class: "links" });
-  #statistics = h("p", { class: "facts" });
+  #statistics = h("p", { class: "facts", tabindex: 0, role: "group", "aria-label": "Statistics" });
   #details = h("details", { name: "server" });
 
   begin(model: RoomModel, seat: number): void {
@@ -66,7 +67,8 @@ export class RoomSeat extends HTMLElement {
     const cutOff = this.#otherSeats.length > 0 && this.#disconnected ? ", cut off" : "";
     say(this.#status, status(seat) + (raft ? `, term ${raft.term}` : "") + cutOff);
     say(this.#location, local ? "this tab" : seat.up ? "another tab" : "");
-    say(this.#applied, raft && !group ? contents(raft) : "");
+    say(this.#contents, raft && !group ? contents(raft) : "");
+    set(this.#applied, "data-newest", model.hasDatabase ? "first" : "last");
     this.#crash.hidden = !local?.runs;
     this.#restart.hidden = !model.canRestart(n);
     say(this.#disconnect, this.#disconnected ? "Reconnect" : "Cut off");

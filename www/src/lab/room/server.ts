@@ -114,9 +114,13 @@ export class RoomServer {
     return this.#requests.ask((number) => this.send([method, number, command]));
   }
 
-  /** Handles a reply. It comes from untrusted code, so its type is not guaranteed. */
+  /** Calls Start on the server of another seat, even if this one is stopped. It never settles if a message is lost. */
+  forward(seat: number, command: string): Promise<string> {
+    return this.#requests.ask((number) => this.send(["forward", number, command, seat]));
+  }
+
   answered(number: number, text: string, failed: boolean): void {
-    this.#requests.answer(number, failed ? new Error(String(text)) : String(text));
+    this.#requests.answer(number, failed ? new Error(text) : text);
   }
 
   #end(line: string, text = ""): void {
