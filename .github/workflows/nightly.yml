@@ -26,6 +26,7 @@ jobs:
           - { name: server-guards, command: make test-nightly GROUP=server-guards }
           - { name: repeat, command: make test-nightly GROUP=repeat }
           - { name: mutants, command: make test-nightly GROUP=mutants }
+          - { name: gaps, command: make test-nightly GROUP=gaps }
           - { name: lab, command: make test-nightly GROUP=lab }
           - { name: browsers, command: make test-nightly GROUP=browsers }
           - { name: release, command: make test-nightly GROUP=release }

@@ -30,8 +30,10 @@ var groups = []group{
 	{"repeat", func(t test) bool { return t.tier == "fast" && slices.Contains(clusterPackages, path.Dir(t.file)) },
 		runRepeatedly},
 	{"mutants", func(t test) bool { return t.tier == "nightly" && isOfMutants(t) }, runUncached},
+	{"gaps", isOfGapSearch, runUncached},
 	{"lab", func(t test) bool {
-		return t.tier == "nightly" && isOfLab(t) && !isOfMutants(t) || slices.Contains(longLabTests, t.name)
+		hasOwnGroup := isOfMutants(t) || isOfGapSearch(t)
+		return t.tier == "nightly" && isOfLab(t) && !hasOwnGroup || slices.Contains(longLabTests, t.name)
 	}, thenMake("test-pages", "RUN=class/simulation", "ROUNDS=30")},
 	{"browsers", func(t test) bool {
 		return inBrowser("nightly")(t) && !isBenchmark(t) && !isOfRelease(t) || slices.Contains(browserSearches, t.name)
@@ -71,6 +73,8 @@ func isOfLab(t test) bool {
 func isOfGuards(t test) bool { return path.Dir(t.file) == "raft/internal/mutation" }
 
 func isOfMutants(t test) bool { return path.Dir(t.file) == "raft/lab/tool/mutants" }
+
+func isOfGapSearch(t test) bool { return t.file == "raft/lab/tool/gaps/search_test.go" }
 
 func isOfRelease(t test) bool {
 	return t.module == deployModule || t.module == browserModule && slices.Contains(installations, t.name)

@@ -3,11 +3,10 @@
 // expected answer. No other server runs.
 //
 // Those functions are unexported, so the lab adds a file to the student's package that registers them (see File). If
-// the student has renamed something that a table needs, the table is skipped and only the gap's Raft or service test
-// checks the answer.
+// the student has renamed something that a table needs, the table is skipped, and the gap stays unchecked.
 //
-// Read cases.go, then the tables in elections.go, logs.go and service.go. server.go accesses the student's code by
-// reflection, network.go simulates its peers, and run.go turns panics and hangs into answers.
+// Read cases.go, then the tables in elections.go, consistency.go, logs.go and service.go. server.go accesses the
+// student's code by reflection, network.go simulates its peers, and run.go turns panics and hangs into answers.
 package gapcases
 
 import (
@@ -59,7 +58,7 @@ type Answers struct {
 
 // Tables returns the tables of all gaps, ordered by gap.
 func Tables() []Table {
-	tables := slices.Concat(elections, logs, clients, service, added)
+	tables := slices.Concat(elections, consistency, logs, clients, service, added)
 	slices.SortFunc(tables, func(a, b Table) int { return cmp.Compare(a.Gap, b.Gap) })
 	return tables
 }
@@ -98,14 +97,15 @@ func (a Answers) Wrong() string {
 	return ""
 }
 
-// Ask runs the cases of the given gaps, or of all gaps if none is given. student is the student's Make function. report
-// is called after each gap, because a panic in one of the student's goroutines would end the program.
-func Ask(student any, report func(Answers), gaps ...int) {
+// Ask runs the cases of the given gaps, or of all gaps if none is given. student is the student's Make function, and
+// texts has the student's code in each gap, as far as it is known. report is called after each gap, because a panic in
+// one of the student's goroutines would end the program.
+func Ask(student any, texts map[int]string, report func(Answers), gaps ...int) {
 	for _, t := range Tables() {
 		if len(gaps) > 0 && !slices.Contains(gaps, t.Gap) {
 			continue
 		}
-		if rows := t.answers(student); rows != nil {
+		if rows := t.answers(&program{student, texts}); rows != nil {
 			report(Answers{t.Gap, rows})
 		}
 	}
@@ -125,8 +125,7 @@ func (t Table) runCase(p *program, r Row) (a Answer, ok bool) {
 
 // answers runs all cases of a gap, and returns the answer of the student's code to each. It returns nil if that code
 // lacks a field or function that the cases need.
-func (t Table) answers(student any) []Answer {
-	p := &program{make: student}
+func (t Table) answers(p *program) []Answer {
 	var all []Answer
 	for _, r := range t.Rows {
 		a, ok := t.runCase(p, r)

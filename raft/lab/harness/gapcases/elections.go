@@ -11,7 +11,7 @@ type vote struct{ Term, CandidateId, LastLogIndex, LastLogTerm int }
 // elections holds the cases of gaps 1, 2, 3 and 6.
 var elections = []Table{
 	{
-		Gap: 1, Question: "Do you grant your vote?", Needs: []int{6},
+		Gap: 1, Question: "Do you grant your vote?", Needs: []int{6, 8},
 		Rows: []Row{
 			{"S1 asks for your vote in term 4. You have not voted yet.", "yes",
 				state{currentTerm: 4, votedFor: nobody}, vote{4, 1, 1, 1}},
@@ -107,6 +107,8 @@ var elections = []Table{
 				"no", threeEntries, lastEntry{2, 2}},
 			{"The log of S1 ends with entry 1 of term 3. Yours is longer, but ends in term 2.",
 				"yes", threeEntries, lastEntry{3, 1}},
+			{"The log of S1 ends with entry 5 of term 3. Yours is shorter, and ends in term 2.",
+				"yes", threeEntries, lastEntry{3, 5}},
 			{"The log of S1 ends with entry 9 of term 1. Yours is shorter, but ends in term 2.",
 				"no", threeEntries, lastEntry{1, 9}},
 			{"You have a snapshot of entries 1 to 5, ending in term 2. The log of S1 ends with entry 4 of term 2.",

@@ -7,20 +7,13 @@ import (
 	"slices"
 )
 
-// prev is the input of a case for the consistency check: the PrevLogIndex and PrevLogTerm of an AppendEntries. If log
-// is set instead, a leader with that log backs up until the follower accepts its request.
-type prev struct {
-	index, term int
-	log         []int
-}
-
 // entries holds the terms of new entries, starting at index first.
 type entries struct {
 	first int
 	terms []int
 }
 
-// logs holds the cases of gaps 4, 5, 7, 8 and 9.
+// logs holds the cases of gaps 4, 7, 8 and 9.
 var logs = []Table{
 	{
 		Gap: 4, Question: "What do you commit?", Needs: []int{7},
@@ -41,39 +34,6 @@ var logs = []Table{
 			given.log = append([]int{0}, slices.Repeat([]int{1}, given.matchIndex[given.size-1])...)
 			given.currentTerm = 1
 			return describeCommit(p, given)
-		},
-	},
-	{
-		Gap: 5, Question: "Do you accept the request?", Needs: []int{9},
-		Rows: []Row{
-			{"The request follows entry 2 of term 1, which is your last entry.", "yes",
-				state{log: []int{0, 1, 1}}, prev{index: 2, term: 1}},
-			{"The request follows entry 3. You have only two entries.", "no",
-				state{log: []int{0, 1, 1}}, prev{index: 3, term: 1}},
-			{"The request follows entry 2 of term 2. Your entry 2 is from term 1.", "no",
-				state{log: []int{0, 1, 1}}, prev{index: 2, term: 2}},
-			{"The request follows entry 2 of term 1. Your entry 2 is from term 3.", "no",
-				state{log: []int{0, 1, 3}}, prev{index: 2, term: 1}},
-			{"The request follows entry 1 of term 1. You have it and two later ones.", "yes",
-				state{log: []int{0, 1, 1, 1}}, prev{index: 1, term: 1}},
-			{"You have a snapshot of entries 1 to 3, and entry 4 of term 2. The request follows entry 4 of term 2.",
-				"yes",
-				state{snapshotIndex: 3, log: []int{2, 2}}, prev{index: 4, term: 2}},
-			{"You have a snapshot of entries 1 to 3, and entry 4 of term 2. The request follows entry 4 of term 3.",
-				"no",
-				state{snapshotIndex: 3, log: []int{2, 2}}, prev{index: 4, term: 3}},
-			{"Your log has terms 1 1 2 3, the leader's 1 1 2 2 2 2. It backs up as your replies direct.",
-				"yes, eventually",
-				state{log: []int{0, 1, 1, 2, 3}}, prev{log: []int{0, 1, 1, 2, 2, 2, 2}}},
-		},
-		run: func(p *program, given state, input any) string {
-			given.currentTerm, given.votedFor = 4, nobody
-			s, from := p.server(given), input.(prev)
-			defer s.kill()
-			if from.log == nil {
-				return yesOrNo(field(s.append(from.index, from.term), "Success").Bool())
-			}
-			return s.backUpUntilAccepted(p, from.log)
 		},
 	},
 	{
@@ -115,12 +75,15 @@ var logs = []Table{
 		},
 		run: func(p *program, given state, _ any) string {
 			s := p.server(given)
+			if given.snapshotIndex > 0 {
+				*variable[[]byte](s, "snapshot") = []byte("the service's state")
+			}
 			s.callLocked("persist", nil, func([]reflect.Value) string { return "" })
 			return describeRestart(p, s)
 		},
 	},
 	{
-		Gap: 9, Question: "What is your log afterwards? (Each entry is shown as its term.)",
+		Gap: 9, Question: "What is your log afterwards? (Each entry is shown as its term.)", Needs: []int{8},
 		Rows: []Row{
 			{"Your log is 1 1. S0 sends entry 3, of term 2.",
 				"1 1 2", state{log: []int{0, 1, 1}}, entries{3, []int{2}}},
@@ -130,6 +93,8 @@ var logs = []Table{
 				state{log: []int{0, 1, 3, 3}}, entries{2, []int{2}}},
 			{"Your log is 1 1 2 2. An old request with entry 3, of term 2, arrives late.", "1 1 2 2",
 				state{log: []int{0, 1, 1, 2, 2}}, entries{3, []int{2}}},
+			{"Your log is 1 1 2 2. An old request with entries 2 and 3, of terms 1 2, arrives late.", "1 1 2 2",
+				state{log: []int{0, 1, 1, 2, 2}}, entries{2, []int{1, 2}}},
 			{"Your log is 1 1. S0 sends entry 2 again, of term 1, and entry 3, of term 2.", "1 1 2",
 				state{log: []int{0, 1, 1}}, entries{2, []int{1, 2}}},
 			{"Your log is 1 1 1 1. S0 sends entries 2 to 4, of terms 1 2 3.", "1 1 2 3",
@@ -166,35 +131,6 @@ func describeCommit(p *program, given state) string {
 		}
 		return "nothing"
 	})
-}
-
-// appendEntries holds the arguments of a heartbeat from S0.
-type appendEntries struct{ Term, LeaderId, PrevLogIndex, PrevLogTerm int }
-
-func (s server) append(index, term int) reflect.Value {
-	return s.request("AppendEntries", appendEntries{Term: 4, PrevLogIndex: index, PrevLogTerm: term})
-}
-
-// backUpUntilAccepted lets a leader with the given log send AppendEntries to s, and back up with the student's code
-// after each rejection. It describes whether s finally accepts a request.
-func (s server) backUpUntilAccepted(p *program, log []int) string {
-	from := p.server(state{role: leader, currentTerm: 4, log: log})
-	defer from.kill()
-	for next := len(log); ; {
-		index := next - 1
-		reply := s.append(index, log[index])
-		if field(reply, "Success").Bool() {
-			return "yes, eventually"
-		}
-		f := from.function("backUp", 2)
-		args := reflect.New(f.Type().In(1).Elem())
-		setValue(field(args.Elem(), "PrevLogIndex"), reflect.ValueOf(index))
-		back := int(f.Call([]reflect.Value{from.value, args, reply.Addr()})[0].Int())
-		if back >= next {
-			return fmt.Sprintf("no: it retries entry %d forever", index)
-		}
-		next = max(back, 1)
-	}
 }
 
 // describeRestart describes the state that a server restores after a crash.

@@ -6,6 +6,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -53,6 +54,30 @@ func runInVirtualTime(row func() string) (a Answer, ok bool) {
 	return a, ok
 }
 
+// A crash is a panic with the stack of its goroutine.
+type crash struct {
+	value any
+	stack string
+}
+
+// crashed is the first panic of the current case, or nil.
+var crashed atomic.Pointer[crash]
+
+// notePanic must be deferred by each goroutine of a case that calls the student's code.
+func notePanic() {
+	if v := recover(); v != nil {
+		crashed.CompareAndSwap(nil, &crash{v, string(debug.Stack())})
+	}
+}
+
+// Go calls f in a new goroutine. A panic in it becomes the answer to the current case, and does not end the program.
+func Go(f func()) {
+	go func() {
+		defer notePanic()
+		f()
+	}()
+}
+
 // answer runs a case, and converts a panic into an Answer.
 func answer(row func() string) (a Answer, ok bool) {
 	checks := 0
@@ -61,21 +86,25 @@ func answer(row func() string) (a Answer, ok bool) {
 			panic(endless{})
 		}
 	}
-	defer func() {
-		loopcheck.Check = nil
-		switch v := recover().(type) {
-		case nil:
-		case Missing:
-			ok = false
-		case endless:
-			a, ok = abortedAnswer("hangs", locate(string(debug.Stack())), "this loop never ends"), true
-		default:
-			text, _, _ := strings.Cut(fmt.Sprint(v), "\n")
-			why := "your code panics: " + strings.TrimPrefix(text, "runtime error: ")
-			a, ok = abortedAnswer("panics", locate(string(debug.Stack())), why), true
-		}
+	crashed.Store(nil)
+	func() {
+		defer notePanic()
+		a.You = row()
 	}()
-	return Answer{You: row()}, true
+	loopcheck.Check = nil
+	c := crashed.Load()
+	if c == nil {
+		return a, true
+	}
+	switch c.value.(type) {
+	case Missing:
+		return Answer{}, false
+	case endless:
+		return abortedAnswer("hangs", locate(c.stack), "this loop never ends"), true
+	}
+	text, _, _ := strings.Cut(fmt.Sprint(c.value), "\n")
+	why := "your code panics: " + strings.TrimPrefix(text, "runtime error: ")
+	return abortedAnswer("panics", locate(c.stack), why), true
 }
 
 // locate returns a goroutine's line in the student's code, or nil. If its stack trace includes a function with a gap,

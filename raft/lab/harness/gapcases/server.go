@@ -35,7 +35,10 @@ type state struct {
 }
 
 // A program gives the cases access to the student's code, through the student's Make function.
-type program struct{ make any }
+type program struct {
+	make  any
+	texts map[int]string // see Ask
+}
 
 // functions holds the functions registered by Offer. It is a slice, because creating a map consumes random numbers, and
 // that would change the outcome of every seeded test run.

@@ -63,6 +63,14 @@ func read(id, client int64) op { return op{Id: id, Client: client, Number: 6, Ki
 // write returns a command that appends 2 to x.
 func write(number int) op { return op{Client: 3, Number: number, Kind: "Append", Key: "x", Value: "2"} }
 
+// put returns a command that sets x to 2.
+func put(number int) op { return op{Client: 3, Number: number, Kind: "Put", Key: "x", Value: "2"} }
+
+func (o op) withID(id int64) op {
+	o.Id = id
+	return o
+}
+
 // waiting is the input of a case for gap 11: the IDs of the operations that requests wait for, and the operation to
 // apply.
 type waiting struct {
@@ -82,7 +90,12 @@ func (p *program) answered(given waiting) string {
 	for _, id := range given.ids {
 		select {
 		case value := <-requests[id]:
-			results = append(results, fmt.Sprintf("request %d gets %s", id, value))
+			// A client ignores the result of a write. A read must get x, even if gap 12 has wrongly changed it.
+			text := fmt.Sprintf("request %d", id)
+			if given.op.Kind == "Get" && value != (*variable[map[string]string](kv, "data"))["x"] {
+				text += fmt.Sprintf(", but it gets %q", value)
+			}
+			results = append(results, text)
 		default:
 		}
 	}
@@ -91,47 +104,58 @@ func (p *program) answered(given waiting) string {
 
 const nobodyAnswered = "nobody"
 
-// asPut returns the same case with a new write in place of its operation. The write leaves x as it is.
-func (w waiting) asPut() waiting {
+// Gaps 12 and 11 are in one function, in this order. A request that gets no result looks the same whether gap 12 has
+// returned early or gap 11 has skipped it, so only the text of gap 12 can tell whose fault that is.
+func (p *program) mayReturnEarly() bool { return strings.Contains(p.texts[12], "return") }
+
+// asNewWrite returns the same case with an operation that no answer to gap 12 has a reason to skip.
+func (w waiting) asNewWrite() waiting {
 	w.op.Number, w.op.Kind, w.op.Value = 6, "Put", "1"
 	return w
 }
 
-// isAnswered reports whether a request gets a result when its operation is applied. If not even a new write gets one,
-// the fault is in gap 11 and not in the code that handles this operation, so the result is true.
-func (p *program) isAnswered(applied op) bool {
+// reachesReply reports whether the code in gap 12 lets a request get a result when its operation is applied.
+func (p *program) reachesReply(applied op) bool {
 	applied.Id = 7
 	given := waiting{[]int64{7}, applied}
 	gets := func(given waiting) bool {
 		result := make(chan string, 1)
-		go func() { result <- p.answered(given) }() // a wrong answer to gap 11 may block
+		Go(func() { result <- p.answered(given) }) // a wrong answer to gap 11 may block
 		synctest.Wait()
 		return len(result) > 0 && <-result != nobodyAnswered
 	}
-	return gets(given) || !gets(given.asPut())
+	return !p.mayReturnEarly() || gets(given) || !gets(given.asNewWrite())
 }
 
 // service holds the cases of gaps 11 to 15.
 var service = []Table{
 	{
-		Gap: 11, randomized: true,
+		Gap: 11, Question: "Who gets a result?", randomized: true,
 		Rows: []Row{
-			{"A request waits for operation 7, a read of x=1. You apply it. Who gets a result?", "request 7 gets 1",
+			{"A request waits for operation 7, a read of x. You apply it.", "request 7",
 				state{}, waiting{[]int64{7}, read(7, 3)}},
-			{"No request waits at this server. You apply operation 7. Who gets a result?",
-				"nobody", state{}, waiting{nil, read(7, 3)}},
-			{"A request waits for operation 7. You apply operation 8. Who gets a result?", "nobody",
-				state{}, waiting{[]int64{7}, read(8, 3)}},
-			{"Requests wait for operations 7 and 8. You apply 8. Who gets a result?", "request 8 gets 1",
+			{"A request waits for operation 7, a Put. You apply it.", "request 7",
+				state{}, waiting{[]int64{7}, put(6).withID(7)}},
+			{"A request waits for operation 7, an Append. You apply it.", "request 7",
+				state{}, waiting{[]int64{7}, write(6).withID(7)}},
+			{"A request waits for operation 7, which repeats an earlier write. You apply it.", "request 7",
+				state{}, waiting{[]int64{7}, write(5).withID(7)}},
+			{"No request waits at this server. You apply a read.", "nobody", state{}, waiting{nil, read(7, 3)}},
+			{"No request waits at this server. You apply an Append.", "nobody",
+				state{}, waiting{nil, write(6).withID(7)}},
+			{"A request waits for operation 7. You apply operation 8.", "nobody",
+				state{}, waiting{[]int64{7}, put(6).withID(8)}},
+			{"Requests wait for operations 7 and 8. You apply 8.", "request 8",
 				state{}, waiting{[]int64{7, 8}, read(8, 3)}},
-			{"A request waits for operation 7. You apply operation 8, from client 7. Who gets a result?", "nobody",
+			{"A request waits for operation 7. You apply operation 8, from client 7.", "nobody",
 				state{}, waiting{[]int64{7}, read(8, 7)}},
 		},
 		run: func(p *program, _ state, input any) string {
-			if result := p.answered(input.(waiting)); result != nobodyAnswered {
-				return result
+			result := p.answered(input.(waiting))
+			if result == nobodyAnswered && p.mayReturnEarly() {
+				return p.answered(input.(waiting).asNewWrite())
 			}
-			return p.answered(input.(waiting).asPut()) // an answer to gap 12 may return early for a read
+			return result
 		},
 	},
 	{
@@ -141,8 +165,10 @@ var service = []Table{
 			{"Write 5, which appends 2, is retried. What is x?", "1", state{}, []op{write(5)}},
 			{"Write 4, which appends 2, arrives late. What is x?", "1", state{}, []op{write(4)}},
 			{"Write 6 appends 2, and is in the log twice. What is x?", "12", state{}, []op{write(6), write(6)}},
-			{"Write 6 puts 2. What is x?", "2",
-				state{}, []op{{Client: 3, Number: 6, Kind: "Put", Key: "x", Value: "2"}}},
+			{"Write 6 puts 2. What is x?", "2", state{}, []op{put(6)}},
+			{"Write 5, which puts 2, is retried. What is x?", "1", state{}, []op{put(5)}},
+			{"Write 6 puts 2, another client appends 2, and write 6 is in the log again. What is x?", "22",
+				state{}, []op{put(6), {Client: 4, Number: 1, Kind: "Append", Key: "x", Value: "2"}, put(6)}},
 			{"Writes 6 and 7 each append 2. What is x?", "122", state{}, []op{write(6), write(7)}},
 			{"Number 6 was a read. Write 7 appends 2, and is in the log twice. What is x?", "12",
 				state{}, []op{write(7), write(7)}},
@@ -152,13 +178,13 @@ var service = []Table{
 		},
 		run: func(p *program, _ state, input any) string {
 			if applied, ok := input.(op); ok {
-				return map[bool]string{true: "yes", false: "no: it waits forever"}[p.isAnswered(applied)]
+				return map[bool]string{true: "yes", false: "no: it waits forever"}[p.reachesReply(applied)]
 			}
 			kv := p.startService(-1, silent)
 			for _, op := range input.([]op) {
 				// A wrong answer to gap 11 may block after the write, most likely if no request waits.
 				*variable[map[int64]chan string](kv, "waiting") = map[int64]chan string{op.Id: make(chan string, 1)}
-				go kv.apply(op)
+				Go(func() { kv.apply(op) })
 				synctest.Wait()
 			}
 			return (*variable[map[string]string](kv, "data"))["x"]
@@ -247,12 +273,14 @@ type size struct{ limit, state int }
 // serviceFunc returns the function of the student's service with the given name.
 func (p *program) serviceFunc(name string) reflect.Value { return reflect.ValueOf(p.find(name)) }
 
-// find returns a registered function from a subpackage of the student's Raft.
+// find returns a registered function of the service on the program's Raft. That service is in a subpackage of the
+// student's Raft, unless the textbook has taken that Raft's place.
 func (p *program) find(name string) any {
 	in := func(f any) string { return runtime.FuncForPC(reflect.ValueOf(f).Pointer()).Name() }
 	raft, _, _ := strings.Cut(in(p.make), ".Make")
 	for _, f := range functions {
-		if f.name == name && strings.HasPrefix(in(f.value), raft+"/") {
+		isOnRaft := strings.HasPrefix(in(f.value), raft+"/") || strings.HasSuffix(raft, "/textbook")
+		if f.name == name && isOnRaft {
 			return f.value
 		}
 	}
@@ -298,7 +326,7 @@ func (p *program) reply(given state, answer peerBehavior, method string, args an
 		rf.variable("awaiting").Set(reflect.ValueOf(make([]bool, 3)))
 	}
 	text := make(chan string, 1)
-	go func() {
+	Go(func() {
 		reply := kv.request(method, args)
 		switch err := field(reply, "Err").String(); {
 		case err == "ErrWrongLeader":
@@ -308,7 +336,7 @@ func (p *program) reply(given state, answer peerBehavior, method string, args an
 		default:
 			text <- cmp.Or(reply.FieldByName("Value").String(), "an empty value")
 		}
-	}()
+	})
 	synctest.Wait()
 	if given.currentTerm > 0 {
 		rf.Lock()

@@ -54,9 +54,10 @@ type Request struct {
 	// Blame asks whether a service or its Raft caused a failure.
 	Blame *Comparison `json:"blame,omitempty"`
 	// Gaps asks the program to run the test cases of the listed gaps, and AllGaps those of all gaps. See package
-	// gapcases.
-	Gaps    []int `json:"rows,omitempty"`
-	AllGaps bool  `json:"allGaps,omitempty"`
+	// gapcases. GapTexts has the student's code in those gaps.
+	Gaps     []int          `json:"rows,omitempty"`
+	AllGaps  bool           `json:"allGaps,omitempty"`
+	GapTexts map[int]string `json:"gapTexts,omitempty"`
 	// Exam asks for questions about short runs, chosen by Seed.
 	Exam bool `json:"exam,omitempty"`
 	// Room makes the program a server of a room until it is stopped. It works only in a page.

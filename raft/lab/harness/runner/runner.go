@@ -99,7 +99,7 @@ func (h *Host) handle(makeRaft any, services []suite.Lab) error {
 		h.Emit(BlameEvent, h.Blame.Blame())
 	case h.AllGaps || len(h.Gaps) > 0:
 		var all []gapcases.Answers
-		gapcases.Ask(makeRaft, func(a gapcases.Answers) {
+		gapcases.Ask(makeRaft, h.GapTexts, func(a gapcases.Answers) {
 			all = append(all, a)
 			h.Emit(GapsEvent, all) // after each gap, because the next one may crash
 		}, h.Gaps...)

@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"runtime"
 	"slices"
+	"testing/synctest"
 	"time"
 
 	"tabraft/raft/lab/harness/gapcases"
@@ -23,6 +24,9 @@ const (
 	timeout = 5 * time.Second
 	// never is a value of cluster.budget that is so large that the controller never crashes.
 	never = 1 << 20
+	// joiner is the ID of the group that the cases call group 2, and oldVersion is the version of the old configuration.
+	// Neither is the number of a shard, so that code which confuses them fails.
+	joiner, oldVersion = first + 100, 40
 )
 
 // A cluster simulates everything that a controller talks to: the configuration store, and two groups of one server
@@ -31,6 +35,7 @@ type cluster struct {
 	began        time.Time
 	store        map[string]entry
 	lastReadKey  string
+	next         string                                   // the text of the configuration to publish
 	currentKey   string                                   // the key with the current configuration
 	groups       map[string]*[shardcfg.NShards]shardState // by server
 	leave        bool                                     // group 2 leaves instead of joining
@@ -51,7 +56,7 @@ type entry struct {
 	version rpc.Tversion
 }
 
-var oldGroup, newGroup = tester.ServerName(first, 0), tester.ServerName(second, 0)
+var oldGroup, newGroup = tester.ServerName(first, 0), tester.ServerName(joiner, 0)
 
 // end is the transport to one server of a cluster.
 type end struct {
@@ -153,6 +158,8 @@ func (w *cluster) installed() string {
 	switch {
 	case w.published == nil:
 		return "never published"
+	case w.store[w.currentKey].text != w.next:
+		return "you published something else"
 	case w.deletedEarly > 0:
 		return fmt.Sprintf("%d, but you deleted the old copies too early", *w.published)
 	case *w.published == shardcfg.NShards/2:
@@ -190,9 +197,9 @@ func (w *cluster) controller(find gapcases.Finder) shardcfg.Controller {
 func (w *cluster) change(find gapcases.Finder) {
 	one, two := shardcfg.MakeShardConfig(), shardcfg.MakeShardConfig()
 	one.Groups = map[tester.Tgid][]string{first: {oldGroup}}
-	two.Groups = map[tester.Tgid][]string{first: {oldGroup}, second: {newGroup}}
+	two.Groups = map[tester.Tgid][]string{first: {oldGroup}, joiner: {newGroup}}
 	for s := range shardcfg.NShards {
-		one.Shards[s], two.Shards[s] = first, first+tester.Tgid(s%2)
+		one.Shards[s], two.Shards[s] = first, []tester.Tgid{first, joiner}[s%2]
 	}
 	old, next := one, two
 	if w.leave {
@@ -207,19 +214,21 @@ func (w *cluster) change(find gapcases.Finder) {
 	sck := w.controller(find)
 	sck.InitConfig(old)
 	sck.Query()
-	w.currentKey = w.lastReadKey
+	w.currentKey, w.next = w.lastReadKey, next.String()
+	w.store[w.currentKey] = entry{old.String(), oldVersion}
 	w.wait(func() { sck.ChangeConfigTo(next) })
 }
 
 // wait runs f until it returns, the controller crashes, or the timeout expires.
 func (w *cluster) wait(f func()) {
 	over := make(chan struct{})
-	go func() {
+	gapcases.Go(func() {
 		defer close(over)
 		f()
-	}()
+	})
 	select {
 	case <-over:
+		synctest.Wait() // until a panic has been noted
 	case <-time.After(timeout):
 	}
 }

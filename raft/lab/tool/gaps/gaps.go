@@ -125,8 +125,8 @@ Which element is the highest index that a majority has reached?`,
 `,
 			Rule: "Reject AppendEntries unless your log has an entry at prevLogIndex with the term prevLogTerm.",
 			Task: `To reject, return before reply.Success is set. Optionally, tell
-the leader where to retry, which saves round trips: see
-AppendEntriesReply.`,
+the leader where to retry: see AppendEntriesReply. Going back one
+entry at a time is too slow.`,
 			Test:  "FailAgree2B",
 			Rules: []rules.Rule{rules.LogNotChecked, rules.AppendRefused, rules.NoBackup, rules.SlowBackup},
 			Hint:  "The check can fail in two ways: your log is too short, or its entry at prev has a different term.",

@@ -3,6 +3,7 @@ package gaps
 import (
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -50,7 +51,7 @@ var rightAnswers = map[int][]string{
 	}
 `, `	if prev > rf.lastIndex() || rf.termAt(prev) != prevTerm {
 		reply.Success = false
-		reply.XIndex = min(prev, rf.lastIndex()+1)
+		reply.XIndex = min(prev/2, rf.lastIndex()+1)
 		return
 	}
 `},
@@ -234,7 +235,7 @@ func TestCorrectAnswersPassAllCases(t *testing.T) {
 		}
 		programs := buildVariants(t, folder, variants)
 		for i, v := range variants {
-			answers := runCases(t, programs[v.Name], gaps...)
+			answers := runCases(t, programs[v.Name], all(i), gaps...)
 			for _, gap := range gaps {
 				if why := whyWrong(gap, answers); why != "" {
 					t.Errorf("gap %d in %s: %s", gap, v.Name, why)
@@ -249,7 +250,20 @@ func TestCorrectAnswersPassAllCases(t *testing.T) {
 // mistakes has realistic wrong answers: either to one gap, or incomplete answers to two.
 var mistakes = []map[int]string{
 	{5: "	if prev > rf.lastIndex() && rf.termAt(prev) != prevTerm {\n		return\n	}\n"}, // panics in log.go
-	{7: "	if n > rf.commitIndex && rf.log[n].Term == rf.currentTerm {\n"},             // forgets that a snapshot shortens the log
+	// The paper's own way to back up is too slow for the lab's tests.
+	{5: "	if prev > rf.lastIndex() || rf.termAt(prev) != prevTerm {\n" +
+		"		reply.XIndex = prev\n		return\n	}\n"},
+	{6: "	ours := rf.termAt(rf.lastIndex())\n" +
+		"	return lastTerm > lastIndex || lastTerm == ours && lastIndex >= rf.lastIndex()\n"},
+	{9: strings.Replace(gapOf(9).Text, "termAt(index)", "termAt(first)", 1)},
+	{11: strings.Replace(gapOf(11).Text, "!= nil", `!= nil && op.Kind == "Get"`, 1)},
+	{11: strings.Replace(gapOf(11).Text, "!= nil", `!= nil && op.Kind != "Get"`, 1)},
+	{12: strings.Replace(gapOf(12).Text, `op.Kind != "Get"`, `op.Kind == "Put" || op.Kind == "Append"`, 1)},
+	{12: strings.Replace(gapOf(12).Text, `op.Kind != "Get" && `, "", 1)}, // a read erases its key
+	// This one panics in another goroutine than that of the case.
+	{16: strings.Replace(gapOf(16).Text, "old.Shards[shard] !=", "old.Shards[shard+1] !=", 1)},
+	// This one forgets that a snapshot shortens the log.
+	{7: "	if n > rf.commitIndex && rf.log[n].Term == rf.currentTerm {\n"},
 	{8: "	e := labgob.NewEncoder(&buf)\n	e.Encode(rf.currentTerm)\n	e.Encode(rf.votedFor)\n" +
 		"	e.Encode(rf.commitIndex)\n	e.Encode(rf.log)\n"},
 	// Reads also use up sequence numbers, so the numbers of a client's writes are not consecutive.
@@ -323,7 +337,7 @@ func TestOnlyWrongGapsAreBlamed(t *testing.T) {
 		for _, v := range variants {
 			var i int
 			fmt.Sscan(strings.TrimPrefix(v.Name, "mistake-"), &i)
-			answers := runCases(t, programs[v.Name], gaps...)
+			answers := runCases(t, programs[v.Name], mistakes[i], gaps...)
 			for _, gap := range gaps {
 				why, wrong := whyWrong(gap, answers), mistakes[i][gap] != ""
 				if wrong && why == "" {
@@ -334,7 +348,7 @@ func TestOnlyWrongGapsAreBlamed(t *testing.T) {
 					t.Errorf("%s: gap %d is blamed: %s", v.Name, gap, why)
 				}
 				for _, row := range answers[gap].Rows {
-					if wrong && row.Code != nil && row.Code.File != gapOf(gap).File {
+					if wrong && row.Code != nil && row.Code.File != path.Base(gapOf(gap).File) {
 						t.Errorf("%s: gap %d has no line in %s", v.Name, gap, row.Why)
 					}
 				}

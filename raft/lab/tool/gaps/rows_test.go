@@ -99,26 +99,26 @@ func main() { runner.Main(makes[strings.TrimPrefix(filepath.Base(os.Args[0]), "t
 
 // runCases returns a program's results for the test cases of some gaps. If the program crashes or hangs, runCases
 // retries each gap separately. The gap that causes the crash or hang has no results.
-func runCases(t *testing.T, program string, gaps ...int) map[int]gapcases.Answers {
+func runCases(t *testing.T, program string, texts map[int]string, gaps ...int) map[int]gapcases.Answers {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
-	answers := resultsOf(ctx, t, program, gaps...)
+	answers := resultsOf(ctx, t, program, runner.Request{Gaps: gaps, GapTexts: texts})
 	all := map[int]gapcases.Answers{}
 	for _, a := range answers {
 		all[a.Gap] = a
 	}
 	for _, gap := range gaps {
 		if _, ok := all[gap]; !ok && len(gaps) > 1 {
-			maps.Copy(all, runCases(t, program, gap))
+			maps.Copy(all, runCases(t, program, texts, gap))
 		}
 	}
 	return all
 }
 
 // resultsOf returns the results that a program prints before it exits.
-func resultsOf(ctx context.Context, t *testing.T, program string, gaps ...int) (all []gapcases.Answers) {
-	err := (&builder.Process{Path: program}).Run(ctx, runner.Request{Gaps: gaps}, func(_ string, value []byte) error {
+func resultsOf(ctx context.Context, t *testing.T, program string, request runner.Request) (all []gapcases.Answers) {
+	err := (&builder.Process{Path: program}).Run(ctx, request, func(_ string, value []byte) error {
 		all = nil
 		return json.Unmarshal(value, &all)
 	})
@@ -153,150 +153,13 @@ func TestPanicKeepsEarlierResults(t *testing.T) {
 	tier.Lab(t)
 	program := buildVariants(t, "", []mutants.Mutant{withAnswers("panics",
 		map[int]string{9: "	go func() { panic(first) }()\n"})})["panics"]
-	if answers := resultsOf(t.Context(), t, program, 7, 8, 9); len(answers) != 2 {
+	if answers := resultsOf(t.Context(), t, program, runner.Request{Gaps: []int{7, 8, 9}}); len(answers) != 2 {
 		t.Errorf("%d gaps have answers: %+v", len(answers), answers)
 	}
 }
 
-// independentGaps groups gaps that share no test case, so that one program can test a wrong answer to each of them.
-var independentGaps = []struct {
-	folder string
-	gaps   []int
-}{{"", []int{1, 2, 3, 4, 9}}, {"", []int{5, 6, 7, 8}}, {Plain, []int{10, 11}}, {Plain, []int{12, 14}},
-	{Plain, []int{13, 15}}, {Sharded, []int{16}}, {Sharded, []int{17, 20}}, {Sharded, []int{18}}, {Sharded, []int{19}}}
-
-// Every generated mutation of the textbook's answer fails a test case, except those listed in equivalents.
-func TestNoWrongAnswerIsRightInAllRows(t *testing.T) {
-	tier.Nightly(t)
-	tried, equal := 0, 0
-	for _, group := range independentGaps {
-		wrong := map[int][]string{}
-		for _, gap := range group.gaps {
-			wrong[gap] = wrongAnswersTo(t, group.folder, gapOf(gap))
-			for _, a := range slices.Concat(answers, serviceAnswers, make([][]answer, len(Shards())))[gap-1] {
-				if answer := strings.Replace(gapOf(gap).Text, a.old, a.new, 1); !slices.Contains(wrong[gap], answer) {
-					wrong[gap] = append(wrong[gap], answer)
-				}
-			}
-		}
-		var variants []mutants.Mutant
-		for i := 0; ; i++ {
-			v := mutants.Mutant{Name: fmt.Sprint("wrong-", i)}
-			for _, gap := range group.gaps {
-				if g := gapOf(gap); i < len(wrong[gap]) {
-					v.Patches = append(v.Patches, mutants.Patch{File: g.File, Old: g.Text, New: wrong[gap][i]})
-				}
-			}
-			if v.Patches == nil {
-				break
-			}
-			variants = append(variants, v)
-		}
-		programs := buildVariants(t, group.folder, variants)
-		for i, v := range variants {
-			answers := runCases(t, programs[v.Name], group.gaps...)
-			for _, gap := range group.gaps {
-				if i >= len(wrong[gap]) {
-					continue
-				}
-				tried++
-				why, change := whyWrong(gap, answers), changed(gapOf(gap).Text, wrong[gap][i])
-				switch reason := equivalent(gap, change); {
-				case why != "" && reason != "" && reason != backtrackingHint:
-					t.Errorf("gap %d: %s is as right as the textbook (%s), and refused: %s", gap, change, reason, why)
-				case why == "" && reason == "":
-					t.Errorf("gap %d: all rows take this for right: %s", gap, change)
-				case why == "":
-					t.Logf("gap %d: right as well: %s", gap, change)
-					equal++
-				}
-			}
-		}
-	}
-	t.Logf("%d wrong answers, and %d that are as right as the textbook's", tried-equal, equal)
-}
-
 // gapOf returns a gap by its number.
 func gapOf(number int) Gap { return slices.Concat(All(), Service(), Shards())[number-1] }
-
-// changed returns the lines of an answer that differ from the textbook's, from the first to the last one.
-func changed(right, answer string) string {
-	a, b := strings.Split(right, "\n"), strings.Split(answer, "\n")
-	for len(a) > 0 && len(b) > 0 && a[0] == b[0] {
-		a, b = a[1:], b[1:]
-	}
-	for len(a) > 0 && len(b) > 0 && a[len(a)-1] == b[len(b)-1] {
-		a, b = a[:len(a)-1], b[:len(b)-1]
-	}
-	text := func(lines []string) string { return strings.Join(strings.Fields(strings.Join(lines, " ")), " ") }
-	return fmt.Sprintf("%q in place of %q", text(b), text(a))
-}
-
-// backtrackingHint is the reason for accepting changes to the backtracking hints. Such an answer is correct if each
-// rejection decreases nextIndex, because the logs then match eventually. That holds if XTerm is 0 or the follower's
-// term at prevLogIndex, and XIndex exceeds neither prevLogIndex nor the follower's first missing index. The gap's last
-// test case checks this.
-const backtrackingHint = "it says only where the leader tries next"
-
-// equivalents lists, by gap, the mutations of the textbook's lines that are still correct. Each pair holds a substring
-// of the text that the function changed returns, and the reason why the mutation is correct.
-var equivalents = map[int][][2]string{
-	1: {
-		{"args.Term>=rf.currentTerm", "observeTerm has taken over every later term"},
-		{"rf.votedFor<=nobody", "no server has a number below that of nobody"},
-	},
-	2: {
-		{"rf.votedFor = nobody rf.currentTerm = term", "the caller holds the lock, so nobody sees the order"},
-		{"rf.role = Follower rf.votedFor = nobody", "the caller holds the lock, so nobody sees the order"},
-	},
-	3: {{`"if votes <= len(rf.peers)/2 {"`, "a killed server does nothing as a leader: heartbeats and Start end at once"}},
-	5: {{"reply.X", backtrackingHint}},
-	6: {{"|| lastTerm>=ours && lastIndex", "a later term has won before"}},
-	7: {
-		{"n>=rf.commitIndex", "to set commitIndex to itself changes nothing"},
-		{"n > (rf.commitIndex)-1", "to set commitIndex to itself changes nothing"},
-		{"rf.termAt(n)>=rf.currentTerm {", "no entry has a later term than its server"},
-	},
-	8: {{"panic(fmt.Sprintf", "the types of all commands are registered, so Encode never fails"}},
-	13: {
-		{`Op{Kind: \"Get\", Request`, "the order of named fields does not matter"},
-		{`Key: args.Key, Kind`, "the order of named fields does not matter"},
-		{`Op{Kind: \"Get\", Key`, "apply looks at the numbers of writes only"},
-	},
-	14: {
-		{"leads = now == term", "who has led a term leads it until it ends"},
-		{"now<=term", "a server's term never falls"},
-	},
-	15: {{"maxraftstate>-1", "no limit is below -1"}},
-	16: {
-		{"version)<", "who does not hear whether clients know it may leave frozen copies behind: they do no harm"},
-		{"\"// another controller", "a group deletes only what it has frozen for this configuration"},
-	},
-	17: {{"case rpc.PutArgs: reply := rpc.PutReply{Err: rpc.ErrWrongGroup} " +
-		"if s := &kv.shards[shardcfg.Key2Shard(args.Key)]; s.serves { s.data.Put(&args, &reply) } return reply " +
-		"case rpc.GetArgs", "the order of cases does not matter"}},
-	18: {
-		{`"" in place of "if num < s.num {`, "an old request changes nothing, whatever its controller hears"},
-		{`"" in place of "return rpc.ErrWrongGroup`, "an old request changes nothing, whatever its controller hears"},
-		{"if num < (s.num)-1 {", "an old request changes nothing, whatever its controller hears"},
-		{"s.data.Restore(state) } if num < s.num {", "an old request changes nothing in either order"},
-		{`if num!=s.num {" in place of "if num > `, "a lower one was refused before"},
-		{"shard{serves: true, num", "the order of named fields does not matter"},
-		{"data: kvsrv.MakeKVServer(), serves", "the order of named fields does not matter"},
-	},
-	19: {{"FreezeShardReply{}", "the controller asks again until it reads the later configuration"}},
-	20: {{"next.Num!=old.Num", "the next configuration is never older than the current one"}},
-	9:  {{`"" in place of "return"`, "the loop then finds the new entries, which are equal"}},
-}
-
-func equivalent(gap int, change string) string {
-	for _, e := range equivalents[gap] {
-		if spaces := strings.NewReplacer(" ", ""); strings.Contains(spaces.Replace(change), spaces.Replace(e[0])) {
-			return e[1]
-		}
-	}
-	return ""
-}
 
 // tabraft lab run, like the page, reports which gap is wrong.
 func TestLabRunNamesTheFirstFailedCase(t *testing.T) {

@@ -83,7 +83,7 @@ func TestReferenceAndLiteralAnswersPassAllCases(t *testing.T) {
 		}
 		programs := buildVariants(t, folder, []mutants.Mutant{{Name: "reference"}, followed})
 		for _, name := range []string{"reference", "literal"} {
-			answers := runCases(t, programs[name], gaps...)
+			answers := runCases(t, programs[name], nil, gaps...)
 			for _, gap := range gaps {
 				if why := whyWrong(gap, answers); why != "" {
 					t.Errorf("%s answer to gap %d: %s", name, gap, why)
