@@ -3,6 +3,7 @@ package e2e
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -55,6 +56,27 @@ func TestJourneyOfAStudent(t *testing.T) {
 	tb.press("ck.leader = (ck.leader + 1) % len(ck.servers)")
 	tb.pressCtrlEnter()
 	waitText(t, tb, ".rows", "Gap 10 passes all 4 cases", labBuildTimeout)
+	checkReadOnOwnRaft(t, tb, raft)
+}
+
+// checkReadOnOwnRaft answers gap 13 on a Raft that lacks the textbook's names: wrongly, correctly, and with a method
+// that only this Raft has.
+func checkReadOnOwnRaft(t *testing.T, tb *tab, raft string) {
+	own := strings.ReplaceAll(raft, "currentTerm", "era") + "\nfunc (rf *Raft) Own() {}\n"
+	tb.eval(fmt.Sprintf(`lab.write("raft.go", %q)`, own), nil)
+	tb.eval(`window.starter = lab.files().find(({ name }) => name === "kvraft/server.go").text`, nil)
+	tb.clickText(".path .gaps button", "13")
+	const read = `reply.Err = kv.execute(Op{Request: args.Request, Kind: "Get", Key: args.Key})`
+	for _, c := range []struct{ answer, verdict string }{
+		{"_, " + read, "Gap 13: "},
+		{"reply.Value, " + read, "Gap 13 passes all 4 cases"},
+		{"kv.rf.Own(); reply.Value, " + read, "Gap 13 is unchecked"},
+	} {
+		tb.eval(fmt.Sprintf(`lab.write("kvraft/server.go", starter.replace(/if _, leads[^]*?, OK/, %q))`, c.answer), nil)
+		tb.eval("void lab.build()", nil)
+		waitText(t, tb, ".rows h2", c.verdict, labBuildTimeout)
+	}
+	wantReadable(t, tb, "unchecked gap")
 }
 
 // closeLeaderOfOwnRaft writes in a room, moves two servers to tabs of their own, and closes the leader.
@@ -65,15 +87,15 @@ func closeLeaderOfOwnRaft(t *testing.T, host *tab) {
 	waitText(t, host, "h1", "Your Raft", loadTimeout)
 	host.enterUntilDrawn("one", 3)
 	wantReadable(t, host, "own Raft in tabs")
+	wantSteadyRows(t, host)
 
 	tabs := []*tab{host}
 	for _, seat := range []string{"S1", "S2"} {
 		host.front()
-		// A move can cause an election, whose news shifts the rows, so a click might land beside its target.
-		host.pressEnterOn("lab-seat summary", seat)
-		moved := b.adopt(newTab(t, b.pages, func() { host.pressEnterOn("lab-seat [open] button", "Move to a new tab") }))
+		host.clickText("lab-seat summary", seat)
+		moved := b.adopt(newTab(t, b.pages, func() { host.clickText("lab-seat [open] button", "Move to a new tab") }))
 		moved.front()
-		for _, words := range []string{seat, "forgot everything", "Part C"} {
+		for _, words := range []string{seat, "restarted without having persisted anything", "Part C"} {
 			waitText(t, moved, "section.trouble", words, labBuildTimeout)
 		}
 		tabs = append(tabs, moved)
@@ -89,8 +111,25 @@ func closeLeaderOfOwnRaft(t *testing.T, host *tab) {
 		}
 		return fmt.Errorf("there is none")
 	})
-	leader.close()
 	survivor := except(tabs, leader)[0]
+	survivor.front()
+	waitFor(t, "a follower's tab to forward a command", labRunTimeout, func() error {
+		for _, tb := range tabs { // on a busy machine, the leader may have changed
+			if own, err := tb.labRaft(); err == nil && !own.Leader {
+				tb.front()
+				tb.click("#command")
+				tb.press("two" + kb.Enter)
+				return tb.tryEval(`(async () => {
+					const last = () => document.querySelector("tabraft-console .item:last-child");
+					while (!["done", "failed"].includes(last().dataset.kind))
+						await new Promise((next) => setTimeout(next, 50));
+					if (!last().textContent.includes("forwarded to the leader")) throw new Error(last().textContent);
+				})()`, nil)
+			}
+		}
+		return fmt.Errorf("there is no follower")
+	})
+	leader.close()
 	survivor.front()
 	waitText(t, survivor, "section.trouble", "2 of 3 servers running, which is enough", labRunTimeout)
 	waitText(t, survivor, "section.trouble", "leads the majority", labRunTimeout)
@@ -101,15 +140,33 @@ func closeLeaderOfOwnRaft(t *testing.T, host *tab) {
 	}
 }
 
-// pressEnterOn is like clickText, but uses the keyboard, so it works while the layout changes.
-func (tb *tab) pressEnterOn(selector, text string) {
-	tb.t.Helper()
-	waitTrue(tb.t, tb, fmt.Sprintf("%q to have the focus", text), loadTimeout, fmt.Sprintf(`(() => {
-		const target = document.querySelector(%q);
-		target.focus();
-		return document.activeElement === target;
-	})()`, tb.waitClickable(selector, text)))
-	tb.press(kb.Enter)
+// wantSteadyRows checks that the last server's row stays in place while the open row above it crashes and restarts, and
+// while the banner grows.
+func wantSteadyRows(t *testing.T, tb *tab) {
+	tb.clickText("lab-seat summary", "S1")
+	tb.eval(`{
+		const top = () => Math.round(document.querySelector("lab-seat:last-child").getBoundingClientRect().top);
+		window.tops = new Set([top()]);
+		// This observer runs after the page's own, and so sees the layout that is painted.
+		const observer = new ResizeObserver(() => tops.add(top()));
+		for (const part of document.querySelectorAll("lab-seat, section.trouble")) observer.observe(part);
+	}`, nil)
+	tb.clickText("lab-seat [open] button", "Crash")
+	tb.clickText("lab-seat [open] button", "Restart")
+	waitText(t, tb, "lab-seat [open] .facts", "AppendEntries", labRunTimeout)
+	var tops []int
+	tb.eval(`(async () => {
+		const line = document.querySelector(".trouble .notice-line");
+		for (const height of ["4rem", ""]) {
+			line.style.minHeight = height;
+			for (let i = 0; i < 2; i++) await new Promise(requestAnimationFrame);
+		}
+		return [...tops];
+	})()`, &tops)
+	if slices.Max(tops)-slices.Min(tops) > 1 {
+		t.Errorf("the last server's row has stood at %v", tops)
+	}
+	tb.clickText("lab-seat summary", "S1")
 }
 
 // enterUntilDrawn types a command into a lab room's console until the ring shows it as committed at n servers. On a busy

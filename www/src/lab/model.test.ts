@@ -45,7 +45,7 @@ const lab = {
 /** Returns a model whose fake compiler rejects the word "wrong", and outputs the source text as the program. `verdict`
  * decides how each run ends. */
 function setUp(
-  verdict: (request: RunRequest, program: string) => object | "loops" = () => ({ verdict: "passed" }),
+  verdict: (request: RunRequest, program: string) => object | "loops" | "crashes" = () => ({ verdict: "passed" }),
   first?: Precompiled,
   help: Help[] = ["Vote once.", "Commit what a majority has.", "Ask again."].map((rule, i) => ({
     gap: i + 1,
@@ -105,6 +105,8 @@ function setUp(
           runs.push(request as RunRequest);
           const end = verdict(request as RunRequest, program);
           void Promise.resolve().then(() => {
+            if (end === "crashes")
+              return onMessage({ kind: "exit", code: 2, errors: { text: "panic: impossible\n", dropped: 0 } });
             if ((request as RunRequest).rows) onMessage({ kind: "told", what: "rows", json: JSON.stringify(end) });
             else if ((request as RunRequest).blame)
               onMessage({ kind: "told", what: "blame", json: JSON.stringify(end) });
@@ -266,6 +268,63 @@ test("a gap's own cases decide whether it is solved, even if its test passes", a
   assert.deepEqual(await write("yes", "no"), [[true, false], 2, 2]);
   assert.deepEqual(await write("half", "no"), [[false, false], 1, 1]);
   assert.deepEqual(await write("yes", "yes"), [[true, true], 2, undefined]);
+});
+
+/** Returns a model in which the Raft is the student's own, and the service's gap has a case. */
+function withOwnRaft(verdict: Parameters<typeof setUp>[0]) {
+  const { model, compiled } = setUp(verdict, undefined, [{ ...help[0]!, gap: 3 }]);
+  const [{ name, text }] = lab.services.kvraft.files as [SourceFile];
+  model.files.replace([{ name: "raft.go", text: "package raft\n" }]);
+  const answer = async (code: string) => {
+    model.files.write(name, text.replace("return", code));
+    model.gaps.go(3);
+    await model.builds.build();
+    await settle();
+    return model.gaps.current()!;
+  };
+  return { model, compiled, answer };
+}
+
+test("on a student's own Raft, a service's cases run on the reference Raft", async () => {
+  for (const onOwnRaft of [[], [{ gap: 3, rows: [{ you: "panics" }] }]]) {
+    const { model, answer } = withOwnRaft((_, program) =>
+      program.endsWith("on the textbook") ? [{ gap: 3, rows: [{ you: /say\((\w+)/.exec(program)![1] }] }] : onOwnRaft,
+    );
+    assert.equal((await answer("say(no)")).done, false);
+    assert.equal(model.gaps.lastFailedCase?.row.you, "no");
+    assert.equal((await answer("say(yes)")).done, true);
+  }
+});
+
+test("cases that pass on the student's Raft need no second program", async () => {
+  const { compiled, answer } = withOwnRaft(() => [{ gap: 3, rows: [{ you: "yes" }] }]);
+  assert.deepEqual([(await answer("say(yes)")).done, compiled.length], [true, 1]);
+});
+
+test("a crash in one gap's cases fails that gap, and the later gaps are still checked", async () => {
+  const { model } = setUp(
+    ({ rows }, program) =>
+      !rows ? { verdict: "passed" } : rows.includes(1) ? "crashes" : caseAnswers(program).slice(1),
+    undefined,
+    help,
+  );
+  model.files.write("election.go", given[0]!.text.replace("false", "yes"));
+  model.files.write("leader.go", given[1]!.text.replace("commit()", "commit(yes)"));
+  await model.builds.build();
+  await settle();
+  const [first, second] = model.gaps.steps();
+  assert.deepEqual([first!.done, model.gaps.isUnchecked(first!), second!.done], [false, false, true]);
+  assert.match(model.gaps.cases(first!)[0]!.why!, /panic: impossible/);
+});
+
+test("a gap whose cases cannot run is unchecked, and one passing test does not solve it", async () => {
+  const { model, answer } = withOwnRaft(({ rows }) => (rows ? [] : { verdict: "passed" }));
+  assert.equal(model.gaps.isUnchecked(await answer("kv.rf.Own()")), true);
+  await model.runs.run(model.runs.find("Basic4A")!, 1);
+  assert.equal(model.gaps.current()!.done, false);
+  await model.runs.runPart();
+  assert.equal(model.gaps.current()!.done, true);
+  assert.equal((await answer("kv.rf.Other()")).done, false);
 });
 
 test("a link to a part opens its first unsolved gap, or else its tests, and changes no file", () => {

@@ -46,7 +46,7 @@ export class Model {
     this.runs = new Runs(lab, this.files, this.builds, workers);
     this.gaps = new Gaps(this.files, this.runs, lab);
     this.debug = new DebugMode(this.runs, this.gaps, this.files);
-    this.builds.built.on((program) => void this.gaps.check(program).then(() => this.checked.emit()));
+    this.builds.built.on((program) => void this.gaps.check(program, this.builds).then(() => this.checked.emit()));
     this.lastingErrors = new LastingErrors(this.files, this.builds);
     for (const emitter of [this.runs.changed, this.builds.changed])
       emitter.on(() => this.runs.compiling && this.lastingErrors.confirm());

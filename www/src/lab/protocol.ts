@@ -47,6 +47,7 @@ export interface RunRequest {
   blame?: object;
   rows?: number[];
   allGaps?: boolean;
+  gapTexts?: Record<string, string>;
   exam?: boolean;
   room?: Seat;
 }
@@ -188,6 +189,7 @@ export interface Failure {
   story?: Timeline;
   code?: Code;
   unsent?: Field[];
+  unread?: string;
   replay?: string;
   loop?: Loop;
   stacks?: string;

@@ -32,8 +32,8 @@ export function task({ gaps, runs, files }: Model, figure: Figure2Checklist, run
     const part = gaps.current() ? "" : runs.part;
     drawOnce(steps, part, () => stepsOf(part));
     const shown = steps.hasChildNodes();
-    // When all tests pass, the banner for that makes the offer.
-    offer.hidden = !runs.replicates || runs.raft.every((test) => test.passedEveryTime);
+    // When all tests pass, the banner for that makes the offer. Beside a service, the button would run that service.
+    offer.hidden = files.folder !== "" || !runs.replicates || runs.raft.every((test) => test.passedEveryTime);
     element.hidden = !shown && offer.hidden;
     if (shown !== element.contains(figure.element)) {
       (shown ? element : home).append(figure.element);

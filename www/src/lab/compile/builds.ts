@@ -34,8 +34,9 @@ const slowCheck = 1000;
 /** The replay of a run that took more than this many seconds needs the compiler's memory. */
 const longRun = 0.5;
 
-/** The latest build: the text of its files and, if they compiled, the program. */
+/** The latest build: its files with their text and, if they compiled, the program. */
 interface Build {
+  files: readonly SourceFile[];
   text: string;
   problems: Problem[];
   program?: Program;
@@ -163,14 +164,20 @@ export class Builds {
   /** Runs a service's test on the reference Raft, once for each seed. Returns no outcomes if the service does not
    * compile against that Raft. */
   async runOnReference(test: string, seeds: readonly number[], signal: AbortSignal): Promise<Outcome[]> {
-    const own = this.bytes,
-      { list, text } = this.files.active;
-    const { program } = await this.#compiler.compile(list, true, true);
-    if (!program || !own || own !== this.bytes) return [];
-    const other = new Program(this.sandbox, text);
-    return Promise.all(
-      await this.sandbox.withProgram(program, own, () => seeds.map((seed) => other.run(test, seed, signal))),
-    );
+    const run = (program: Program) => Promise.all(seeds.map((seed) => program.run(test, seed, signal)));
+    return (await this.onReference(run)) ?? [];
+  }
+
+  /**
+   * Calls `start` with the program of the last build's service on the reference Raft. `start` must begin its runs at
+   * once. The result is undefined if the service does not compile against that Raft, or if a newer build has ended.
+   */
+  async onReference<T>(start: (program: Program) => Promise<T>): Promise<T | undefined> {
+    const built = this.#built;
+    if (!built?.bytes) return undefined;
+    const { program } = await this.#compiler.compile(built.files, true, true);
+    if (!program || built !== this.#built) return undefined;
+    return this.sandbox.withProgram(program, built.bytes, () => start(new Program(this.sandbox, built.text)));
   }
 
   /** Replays a run in the instrumented program, and returns the fields to add to its outcome. */
@@ -209,9 +216,9 @@ export class Builds {
       this.#setStatus("Compiling…");
       const { problems, program, took } = await this.#compiler.compile(list, true);
       this.replacing.emit();
-      this.#built = { text, problems };
+      this.#built = { files: list, text, problems };
       if (program) {
-        await this.#install(program, text, raft);
+        await this.#install(program, list, text, raft);
         this.#setStatus(`Compiled in ${(took / 1000).toFixed(1)} s.`);
       }
       this.#show(problems);
@@ -228,19 +235,19 @@ export class Builds {
   /** Uses the precompiled program if the files are still the starter code. */
   async #usePrecompiled(): Promise<void> {
     const { precompiled } = this,
-      { text, raft } = this.files.active;
+      { list, text, raft } = this.files.active;
     if (text !== precompiled?.text || text === this.#built?.text) return;
     const program = await precompiled.load().catch(() => undefined); // on failure, compile it instead
     if (!program) return;
     this.replacing.emit();
-    await this.#install(program, text, raft);
+    await this.#install(program, list, text, raft);
     this.#showCheckResult([]);
   }
 
-  async #install(program: ArrayBuffer, text: string, raft: string): Promise<void> {
+  async #install(program: ArrayBuffer, files: readonly SourceFile[], text: string, raft: string): Promise<void> {
     await this.sandbox.load(program);
     const built = new Program(this.sandbox, text, raft, async (fields) => (await this.findUnsent?.(fields)) ?? null);
-    this.#built = { text, problems: [], program: built, bytes: program };
+    this.#built = { files, text, problems: [], program: built, bytes: program };
     this.programs++;
     this.built.emit(built);
   }

@@ -19,6 +19,13 @@ function caseRow(row: Case): HTMLElement {
   );
 }
 
+function whyUnchecked(ofService: boolean): string {
+  const needs = ofService
+    ? "They need the given names in the service, and run it on the lab's Raft, which lacks any methods that you added."
+    : "They need the given names of the functions and variables.";
+  return `${needs} Without them, the gap is ticked only when all tests of its part pass.`;
+}
+
 export function gapCases({ gaps, files, runs }: Model): HTMLElement {
   const title = h("h2", { tabindex: -1 }),
     why = h("p", { class: "why" }),
@@ -48,9 +55,10 @@ export function gapCases({ gaps, files, runs }: Model): HTMLElement {
       set(element, "data-state", "open");
       say(title, `Gap ${step.number} cannot be judged until gap ${needed.number} is right.`);
     } else if (wrong) say(title, `✗ ${gaps.verdictOn(step)}`);
+    else if (gaps.isUnchecked(step)) say(title, `Gap ${step.number} is unchecked: its cases cannot run on your code.`);
     else if (step.done) say(title, `✓ Gap ${step.number} passes all ${all.length} cases.`);
     else say(title, `Gap ${step.number} must get these ${all.length} cases right`);
-    say(why, wrong?.why ?? "");
+    say(why, gaps.isUnchecked(step) ? whyUnchecked(gaps.folderOf(step) !== "") : (wrong?.why ?? ""));
     say(question, gaps.helpOf(step.number)!.question || "Question");
     yours.hidden = !all.some(({ right, previous }) => right !== undefined || previous);
     say(yours, all.some(({ previous }) => previous) ? "Your last run" : "Your code");

@@ -1,6 +1,7 @@
 // The student's progress through the gaps: which gap is current, which ones are solved, and their hints.
 
 import { Emitter } from "../../ui/emitter";
+import type { Builds } from "../compile/builds";
 import type { Files } from "../editor/files";
 import type { SourceFile } from "../editor/source";
 import type { Code } from "../../pictures/recording";
@@ -54,7 +55,7 @@ export class Gaps {
   #accepted: Record<number, string> = {};
   /** The answers of the last build to each gap's cases, with the gap's code in that build. */
   #answers: ReadonlyMap<number, Answers & { text: string }> = new Map();
-  /** Gaps whose cases cannot run, because the student has renamed or removed something that the cases need. */
+  /** Gaps whose cases cannot run, because the code lacks something that they need, or needs the student's own Raft. */
   #untestable: ReadonlySet<number> = new Set();
   /** The number of runs and of requested hints at each gap. */
   #runCounts = new Map<number, number>();
@@ -196,22 +197,17 @@ export class Gaps {
   }
 
   /** Runs the cases of every gap that the student has changed. */
-  async check(program: Pick<Program, "rows">): Promise<void> {
+  async check(program: Pick<Program, "rows">, builds: Pick<Builds, "onReference">): Promise<void> {
     const list = this.#list;
     const gaps = list.gaps.filter((gap) => list.changed(gap) && this.helpOf(gap.number)?.rows.length);
     this.#checking.abort();
     this.#checking = new AbortController();
     const { signal } = this.#checking;
     if (gaps.length === 0) {
-      this.#answers = new Map();
+      [this.#answers, this.#untestable] = [new Map(), new Set()];
       return;
     }
-    const answers = await program
-      .rows(
-        gaps.map(({ number }) => number),
-        signal,
-      )
-      .catch(() => undefined);
+    const answers = await this.#runCases(gaps, program, builds, signal).catch(() => undefined);
     if (!answers || signal.aborted) return;
     this.#answers = new Map(
       gaps.flatMap(({ number, text }) => {
@@ -234,16 +230,59 @@ export class Gaps {
     this.#judgeByTests();
   }
 
-  /** Judges the gaps that have no cases: such a gap is solved if its test passes and no failed test implicates it. */
+  /**
+   * Returns the answers to some gaps' cases. A service's cases set the reference Raft's variables, and a bug in the
+   * student's Raft could fail them, so they may have to run on that Raft. Its answers then come first.
+   */
+  async #runCases(
+    gaps: readonly Gap[],
+    program: Pick<Program, "rows">,
+    builds: Pick<Builds, "onReference">,
+    signal: AbortSignal,
+  ): Promise<Answers[]> {
+    const own = await program.rows(gaps, signal),
+      raft = this.stepsIn(""),
+      isRaftSolved = raft.length > 0 && raft.every(({ done }) => done);
+    const needsReference = ({ number }: Gap) => {
+      const rows = own.find(({ gap }) => gap === number)?.rows,
+        fails = this.helpOf(number)!.rows.some(({ paper }, i) => rows?.[i]?.you !== paper);
+      return !rows || (fails && !isRaftSolved);
+    };
+    const ofService = gaps.filter((gap) => this.folderOf(gap) !== "");
+    const onReference = ofService.some(needsReference)
+      ? await builds.onReference((other) => other.rows(ofService, signal))
+      : [];
+    return [...(onReference ?? []), ...own].map(({ gap, rows, crash }) => {
+      const crashed = () => ({ you: "crashes", why: `These cases end your program with “${crash}”.` });
+      return { gap, rows: crash ? this.helpOf(gap)!.rows.map(crashed) : rows };
+    });
+  }
+
+  /**
+   * Judges the gaps whose cases cannot run. Such a gap is solved if no failed test implicates it, and all tests of its
+   * part pass, because many wrong answers pass the gap's own test.
+   */
   #judgeByTests(): void {
     const list = this.#list,
       suspects = this.runs.brokenRules.flatMap((breach) => this.#suspects(breach, list));
     for (const gap of list.gaps) {
       if (this.#hasCases(gap)) continue;
       if (suspects.some(({ number }) => number === gap.number)) delete this.#accepted[gap.number];
-      else if (list.changed(gap) && this.runs.passed(gap.test)) this.#accepted[gap.number] = gap.text;
+      else if (list.changed(gap) && this.#passesTests(gap)) this.#accepted[gap.number] = gap.text;
     }
     this.changed.emit();
+  }
+
+  #passesTests(gap: Gap): boolean {
+    const own = this.runs.find(gap.test);
+    if (!own || !this.isUnchecked(gap)) return this.runs.passed(gap.test);
+    const ofPart = this.runs.all.filter(({ test }) => test.part === own.test.part);
+    return ofPart.every(({ passedEveryTime, filesChanged }) => passedEveryTime && !filesChanged);
+  }
+
+  /** Reports whether the cases of a gap could not run in the last build. */
+  isUnchecked({ number }: Gap): boolean {
+    return this.#untestable.has(number);
   }
 
   /** Returns the cases of a gap, with the answers of the student's code if it has run. */
@@ -262,10 +301,14 @@ export class Gaps {
     return this.cases(gap).find(({ right }) => right === false);
   }
 
-  /** Returns an earlier gap that fails its own cases, and on which the cases of this gap depend. */
-  wrongPrerequisite({ number }: Gap): Gap | undefined {
-    const needs = this.helpOf(number)?.needs ?? [];
-    return this.#list.gaps.find((gap) => gap.number < number && needs.includes(gap.number) && this.#failingCase(gap));
+  /**
+   * Returns an unsolved gap that fails its own cases, and on which the cases of this gap depend. Unless this gap is
+   * solved, only an earlier one counts, because two gaps can depend on each other.
+   */
+  wrongPrerequisite(gap: Gap): Gap | undefined {
+    const needs = this.helpOf(gap.number)?.needs ?? [];
+    const counts = (other: Gap) => !this.#isSolved(other) && (other.number < gap.number || this.#isSolved(gap));
+    return this.#list.gaps.find((other) => needs.includes(other.number) && counts(other) && this.#failingCase(other));
   }
 
   /** The unsolved gaps. A service's gap does not count beside the Raft's files. */

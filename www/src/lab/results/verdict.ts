@@ -63,11 +63,13 @@ export function resultsOf(run: Outcome, original = run): Result[] {
   if (headline && isAboutLock(run)) headline = diagnosis!.text[0]! + headline.slice(1); // it begins with a function
   const isNew = harm && !original.line.includes(harm) && !(original.finding && harm.includes(original.finding.text));
   if (isNew && (course === "passed" || run === original)) detail = `${detail} ${sentences(harm)}`.trim();
-  if (course !== "passed") return headline || detail ? [{ label, headline, detail }] : [];
+  const notes = run.unread ? [{ label: "Note", headline: "", detail: sentences(run.unread) }] : [];
+  if (course !== "passed") return headline || detail ? [{ label, headline, detail }, ...notes] : notes;
   if (label === "Suspected") detail = `${detail} No harm was observed.`.trim();
   return [
     { source: "Course test", label: "Passes", headline: "", detail: "" },
     { source: "Lab check", label, headline, detail },
+    ...notes,
   ];
 }
 

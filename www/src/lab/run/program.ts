@@ -100,10 +100,23 @@ export interface Outcome {
   declaration?: Declaration;
   /** What the lab noticed apart from the verdict, such as an RPC that could not be made. */
   warnings?: string[];
+  /** Says which RPCs the lab could not read, and so could not use to explain the failure. */
+  unread?: string;
   /** True once the run has been replayed for a recording, or if it cannot be replayed. */
   located?: boolean;
   /** Why the run could not be recorded. */
   replay?: string;
+}
+
+/** The student's code in a gap. */
+export interface GapCode {
+  number: number;
+  text: string;
+}
+
+/** The answers to a gap's cases or, if the cases have ended the program, the message of the crash. */
+export interface GapAnswers extends Answers {
+  crash?: string;
 }
 
 /** Reports whether a run has a failure or a finding to show. */
@@ -207,9 +220,19 @@ export class Program {
     return (unsent && (await this.findUnsent?.(unsent).catch(() => null))) ?? undefined;
   }
 
-  /** Runs the cases of some gaps. A gap is omitted if the student's code lacks a function that its cases call. */
-  async rows(gaps: readonly number[], signal: AbortSignal): Promise<Answers[]> {
-    return read<Answers[]>(await this.#start({ rows: [...gaps] }, signal), "rows") ?? [];
+  /**
+   * Runs the cases of some gaps. A gap is omitted if the student's code lacks a function that its cases call. A panic
+   * in one of the student's goroutines ends the program, so the remaining gaps are then run one by one.
+   */
+  async rows(gaps: readonly GapCode[], signal: AbortSignal, all = gaps): Promise<GapAnswers[]> {
+    const gapTexts = Object.fromEntries(all.map(({ number, text }) => [number, text]));
+    const end = await this.#start({ rows: gaps.map(({ number }) => number), gapTexts }, signal);
+    const answers: GapAnswers[] = read<Answers[]>(end, "rows") ?? [];
+    const crash = /^(panic|fatal error): .*/m.exec(end.errors.text)?.[0];
+    if (!crash || end.code === 0) return answers;
+    for (const gap of gaps.filter(({ number }) => !answers.some((found) => found.gap === number)))
+      answers.push(...(gaps.length > 1 ? await this.rows([gap], signal, all) : [{ gap: gap.number, rows: [], crash }]));
+    return answers;
   }
 
   /** Returns questions about short runs, chosen by a seed: exam.Question of raft/lab/harness/exam. */
@@ -399,6 +422,7 @@ function describe(result: TestResult, complete: boolean): Partial<Outcome> & Pic
     ...(result.warnings && { warnings: result.warnings }),
     ...(result.trials && { trials: result.trials }),
     ...(failure?.harm && { harm: failure.harm }),
+    ...(failure?.unread && { unread: failure.unread }),
     ...(failure?.diagnosis && { diagnosis: failure.diagnosis }),
     ...(failure?.finding && { finding: failure.finding }),
     ...(failure?.also && { also: failure.also }),
