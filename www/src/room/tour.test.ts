@@ -142,6 +142,12 @@ test("a visitor who returns with one tab is asked for more, before any tab is to
   );
 });
 
+test("there is no tour on a page whose link names no room", () => {
+  begin("begun");
+  const scene = sceneOf({});
+  assert.equal(followTour({ ...scene, state: { ...scene.state, role: "stopped", problem: "link" } }), undefined);
+});
+
 test("the tour begins again in another room", () => {
   walk("failover", [{ writes: 2 }, "6 Cut off the leader"], [{ room: "second" }, "2 Write something"]);
   assert.doesNotMatch(stepAt("sent", {}).text, /committed/, "a stage that was stored without its room");

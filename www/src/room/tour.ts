@@ -77,7 +77,7 @@ export interface Scene {
 export function followTour(scene: Scene): Step | undefined {
   const stored = storedStage(),
     { name } = scene.state.room;
-  if (stored === undefined || stored === "seen") return undefined;
+  if (stored === undefined || stored === "seen" || scene.state.problem === "link") return undefined;
   const storedRoom = remembered(roomKey),
     isOtherRoom = storedRoom !== null && storedRoom !== name,
     stage = advance(isOtherRoom ? "begun" : stored, scene);
@@ -214,7 +214,7 @@ function cutLeader({ state, commands }: Scene): Step {
     last = commands.newestCommitted()?.text;
   const hasLast = ({ id }: Member) => commands.of(id).some(({ text, mark }) => text === last && mark === "committed");
   const news = state.members.every(hasLast)
-    ? `The leader sends a returning server what it missed, so all have “${last}” now. `
+    ? `The leader sends each server what it lacks, so all have “${last}” now. `
     : "";
   return {
     number: 6,
