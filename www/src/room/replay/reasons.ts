@@ -74,10 +74,11 @@ export class Reasons {
     const { self } = this.summary;
     const sentences = this.#candidates(events).map((id) => {
       const requests = events.filter((event) => isRequest(event) && requesterOf(event, self) === id),
-        often = this.#often(requests);
+        often = this.#often(requests),
+        when = this.absentAt(events[0]!).includes(id) ? "Later, after it has connected, " : "";
       return id === self
         ? `${this.name(id)} asks ${often} whether it could win, and gets no majority.`
-        : `${this.name(id)} asks this tab ${often} whether it could win.`;
+        : `${when}${this.name(id)} asks this tab ${often} whether it could win.`;
     });
     return [...sentences, ...this.#obstacle(events)].join(" ");
   }
@@ -90,9 +91,9 @@ export class Reasons {
     const who = `${this.#names(candidates)} ${candidates.length > 1 ? "campaign" : "campaigns"}`,
       when = first === last ? `in term ${first}` : `again and again, from term ${first} to ${last}`;
     const isSplit = first === last && candidates.length > 1,
-      [why = ""] = isSplit ? ["The vote is split, because each votes for itself."] : this.#obstacle(events);
+      why = isSplit ? ["The vote is split, because each votes for itself."] : this.#obstacle(events);
     const next = "After a random timeout, a server tries again in a higher term.";
-    return [`${who} ${when}, and this tab hears of no winner.`, why, next].filter(Boolean).join(" ");
+    return [`${who} ${when}, and this tab hears of no winner.`, ...why, next].join(" ");
   }
 
   rival({ events }: Part): string {
@@ -112,12 +113,22 @@ export class Reasons {
     if (own.length > 0 && reached < needed)
       return [
         `Counting itself, ${this.name(self)} reaches ${reached} of ${voters.length} voters, and needs ${needed}.`,
+        ...this.#cutLinks(own),
       ];
     const refusal = events.find(({ rejected }) => rejected);
     if (!refusal) return [];
     const refuser = this.name(refusal.kind === "sent" ? self : refusal.peer),
       usually = refusal.type === "RequestVoteReply" ? "has voted for another server" : "still trusts a leader";
     return [`${refuser} refuses, which usually means that it ${usually}, or has a newer log or term.`];
+  }
+
+  /** Returns a sentence about the first requests to each server that were lost although it was connected, if any. */
+  #cutLinks(requests: readonly ElectionEvent[]): string[] {
+    const cut = this.#voters.filter((id) => {
+      const first = requests.find(({ peer }) => peer === id);
+      return first?.lost && !this.absentAt(first).includes(id);
+    });
+    return cut.length > 0 ? [`Its requests to ${this.#names(cut)} are dropped on the way, as in a partition.`] : [];
   }
 
   /** Says how often one server has made a request. */

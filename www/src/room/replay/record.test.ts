@@ -98,6 +98,18 @@ test("the replay says why a server campaigned first", () => {
   assert.match(second("Owl", ["4 received Bear TimeoutNow 2"], { handover: true }), /Bear sends TimeoutNow to Owl/);
 });
 
+test("retries say whose link is cut, and who asks only after it has connected", () => {
+  const retries = [
+    heartbeat,
+    "80 closed Bear",
+    "90 sent Bear RequestPreVote 3 lost",
+    "90 sent Owl RequestPreVote 3 lost",
+  ];
+  assert.match(replay("Fox", [...retries, ...campaign(900)]).lines[2]!, /requests to Owl are dropped on the way/);
+  const late = ["30000 opened Owl", "30100 received Owl RequestPreVote 3", ...campaign(30_400)];
+  assert.match(replay("Fox", [...retries, ...late]).lines[2]!, /Later, after it has connected, Owl asks this tab once/);
+});
+
 test("retries are one step that says how often and why, and the picture follows who is running", () => {
   const retry = (at: number, times = 1) =>
     ["Bear", "Owl"].map((peer) => `${at} sent ${peer} RequestPreVote 3 lost x${times}`);

@@ -92,6 +92,7 @@ function claimsAt({ atMs, messages, servers: drawn }: ReplayFrame, truth: Truth,
     "NAME has asked NAME to take over": ({ servers }) => campaigns(servers[1]!),
     "NAMES campaigns? (in term N|again and again, from term N to N)": ({ servers, numbers: [from, to] }) =>
       servers.every((id) => wasCandidate(id, from!, to)),
+    "requests to NAMES are dropped": ({ servers }) => servers.every((id) => truth.ranDuring(id, atMs, Infinity)),
     "NAME reaches N of N voters, and needs N": ({ numbers: [reached, , needed] }) => reached! < needed!,
   };
 }
