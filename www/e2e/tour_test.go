@@ -3,6 +3,7 @@ package e2e
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -58,24 +59,39 @@ func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 	for _, tb := range tabs {
 		waitTrue(t, tb, "slow motion", gatherTimeout, "tabraft.state().teaching.slow === 8")
 	}
-	leader := c.waitCluster(3, tabs...)
-	survivors := except(tabs, leader)
-	tb := survivors[0]
-	closed, here, other := leader.state().Name, tb.state().Name, survivors[1].state().Name
+	tb := except(tabs, c.waitCluster(3, tabs...))[0]
 	const green, circle = "✓ color = green", "✓ shape = circle"
+	everywhere := func(commands string) map[string]string {
+		drawn := map[string]string{}
+		for _, tb := range tabs {
+			drawn[tb.state().Name] = commands
+		}
+		return drawn
+	}
 
 	tb.front()
 	waitText(t, tb, tourStep, "Write something", spreadTimeout)
-	waitDrawn(t, tb, map[string]string{closed: "", here: "", other: ""})
+	waitDrawn(t, tb, everywhere(""))
 	lookAtTour(t, tb, "1 open")
 	tb.eval(`document.querySelector("`+tourButton+`").focus()`, nil)
 	tb.press(kb.Enter)
-	waitDrawn(t, tb, map[string]string{closed: green, here: green, other: green})
-	waitText(t, tb, tourStep, "Close the tab of "+closed, spreadTimeout)
+	waitDrawn(t, tb, everywhere(green))
 	waitTrue(t, tb, "the focus to pass from the button to its card", spreadTimeout,
 		`document.activeElement.localName === "tabraft-tour"`)
 	lookAtTour(t, tb, "2 write")
 
+	var leader T
+	waitFor(t, "the tour to ask for the current leader's tab", leadTimeout, func() error {
+		leader = c.waitCluster(3, tabs...)
+		tb = except(tabs, leader)[0]
+		tb.front()
+		if text, err := tb.text(tourStep); !contains(text, "Close the tab of "+leader.state().Name) {
+			return fmt.Errorf("it says %q (%v)", text, err)
+		}
+		return nil
+	})
+	survivors := except(tabs, leader)
+	closed, here, other := leader.state().Name, tb.state().Name, survivors[1].state().Name
 	leader.front() // so both survivors are hidden during the election
 	leader.startClose()
 	successor, _ := c.waitLeader(leadTimeout, 3, survivors...)
@@ -96,10 +112,12 @@ func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 	waitText(t, tb, "tabraft-details button.primary", "Reopen", spreadTimeout)
 	reopened := tb.clickToOpen("tabraft-details button.primary")
 	tabs = append(survivors, reopened)
-	leader = c.waitCluster(3, tabs...)
+	c.waitCluster(3, tabs...)
 	reopened.front()
 	waitDrawn(t, reopened, map[string]string{closed: both, here: both, other: both})
-	waitText(t, reopened, tourButton, "Cut off "+leader.state().Name, spreadTimeout)
+	waitTrue(t, reopened, "the tour to offer to cut off the current leader", leadTimeout, `((state) =>
+		document.querySelector("`+tourButton+`").textContent.startsWith(
+			"Cut off " + state.members.find(({ id }) => id === state.leader)?.name))(tabraft.state())`)
 	lookAtTour(t, reopened, "6 reopen")
 
 	reopened.click(tourButton)
@@ -107,6 +125,10 @@ func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 	waitText(t, reopened, tourStep, " elected ", leadTimeout)
 	wantOneButton(t, reopened, "Heal the partition")
 	lookAtTour(t, reopened, "7 cut off")
+	leader = tabs[slices.IndexFunc(tabs, func(tb T) (isCutOff bool) {
+		tb.eval(`tabraft.fresh().then(({ id, teaching }) => teaching.groups.some((side) => side.join() === id))`, &isCutOff)
+		return isCutOff
+	})]
 	leader.front()
 	leader.press("/put size big" + kb.Enter)
 	all := map[string]string{closed: both, here: both, other: both}
