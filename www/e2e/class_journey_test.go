@@ -14,7 +14,14 @@ import (
 // one.
 func (tb *tab) clickText(selector, text string) {
 	tb.t.Helper()
-	tb.click(tb.waitClickable(selector, text))
+	tb.waitClickable(selector, text)
+	clickOn(tb.t, tb, firstWithText(selector, text), tb.clickAt)
+}
+
+// firstWithText returns an expression that finds the element of clickText, also after it has been redrawn.
+func firstWithText(selector, text string) string {
+	return fmt.Sprintf(`[...document.querySelectorAll(%q)]
+		.find((e) => e.checkVisibility() && !e.disabled && e.textContent.trim().startsWith(%q))`, selector, text)
 }
 
 // waitClickable waits until there is such an element, and nothing covers it. It returns a selector for it alone.
@@ -22,14 +29,13 @@ func (tb *tab) waitClickable(selector, text string) string {
 	tb.t.Helper()
 	waitTrue(tb.t, tb, fmt.Sprintf("%q to be clickable", text), labBuildTimeout, fmt.Sprintf(`(() => {
 		for (const old of document.querySelectorAll("[data-click]")) old.removeAttribute("data-click");
-		const found = [...document.querySelectorAll(%q)]
-			.find((e) => e.checkVisibility() && !e.disabled && e.textContent.trim().startsWith(%q));
+		const found = %s;
 		if (!found) return "there is none";
 		found.scrollIntoView({ block: "nearest" });
 		const box = found.getBoundingClientRect();
 		const top = document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2);
 		return found.contains(top) ? found.toggleAttribute("data-click", true) : "covered by " + top?.outerHTML;
-	})()`, selector, text))
+	})()`, firstWithText(selector, text)))
 	return "[data-click]"
 }
 

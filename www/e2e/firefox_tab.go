@@ -259,9 +259,10 @@ func (f *firefox) saveArtifacts() {
 // click clicks in the middle of the first element that matches a selector.
 func (tb *firefoxTab) click(selector string) {
 	tb.t.Helper()
-	at := middleOf(tb, selector)
-	tb.perform("pointer", object{"type": "pointerMove", "x": int(at.X), "y": int(at.Y)},
-		object{"type": "pointerDown", "button": 0}, object{"type": "pointerUp", "button": 0})
+	clickOn(tb.t, tb, firstMatch(selector), func(at point) {
+		tb.perform("pointer", object{"type": "pointerMove", "x": int(at.X), "y": int(at.Y)},
+			object{"type": "pointerDown", "button": 0}, object{"type": "pointerUp", "button": 0})
+	})
 }
 
 // press types keys. Enter and Escape are given as their control characters.

@@ -365,25 +365,16 @@ func (tb *tab) press(keys string) {
 // click clicks in the middle of the first element that matches a selector, once the element has stopped moving.
 func (tb *tab) click(selector string) {
 	tb.browser.t.Helper()
-	at := middleOf(tb, selector)
+	clickOn(tb.browser.t, tb, firstMatch(selector), tb.clickAt)
+}
+
+func (tb *tab) clickAt(at point) {
+	tb.browser.t.Helper()
 	for _, kind := range []input.DispatchMouseEventType{input.DispatchMouseEventTypeMousePressed,
 		input.DispatchMouseEventTypeMouseReleased} {
 		mustCall(tb, input.DispatchMouseEvent, input.DispatchMouseEventParams{Type: kind, X: at.X, Y: at.Y, Button: "left",
 			ClickCount: 1})
 	}
-}
-
-// middleOf returns the middle of the first element that matches a selector, once the element has stopped moving.
-func middleOf(tb anyTab, selector string) (at struct{ X, Y float64 }) {
-	tb.eval(fmt.Sprintf(`(async () => {
-		for (let last = ""; ;) {
-			const box = document.querySelector(%q).getBoundingClientRect(), now = JSON.stringify(box);
-			if (now === last) return { x: box.x + box.width / 2, y: box.y + box.height / 2 };
-			last = now;
-			await new Promise((next) => setTimeout(next, 20));
-		}
-	})()`, selector), &at)
-	return at
 }
 
 // messages returns the console's messages so far.

@@ -216,16 +216,13 @@ func (tb *webkitTab) evalWithin(limit time.Duration, expression string, out any)
 // click clicks in the middle of the first element that matches a selector.
 func (tb *webkitTab) click(selector string) {
 	tb.t.Helper()
-	var at struct{ X, Y int }
-	tb.eval(fmt.Sprintf(`(() => {
-		const box = document.querySelector(%q).getBoundingClientRect();
-		return { x: Math.round(box.x + box.width / 2), y: Math.round(box.y + box.height / 2) };
-	})()`, selector), &at)
-	point := object{"type": "pointer", "id": "mouse", "actions": []object{
-		{"type": "pointerMove", "x": at.X, "y": at.Y},
-		{"type": "pointerDown", "button": 0}, {"type": "pointerUp", "button": 0},
-	}}
-	tb.mustDo(http.MethodPost, "/actions", object{"actions": []object{point}}, nil)
+	clickOn(tb.t, tb, firstMatch(selector), func(at point) {
+		mouse := object{"type": "pointer", "id": "mouse", "actions": []object{
+			{"type": "pointerMove", "x": int(at.X), "y": int(at.Y)},
+			{"type": "pointerDown", "button": 0}, {"type": "pointerUp", "button": 0},
+		}}
+		tb.mustDo(http.MethodPost, "/actions", object{"actions": []object{mouse}}, nil)
+	})
 }
 
 // press types keys into the element that has the focus.

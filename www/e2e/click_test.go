@@ -1,0 +1,41 @@
+package e2e
+
+import (
+	"testing"
+
+	"tabraft/raft/testkit/tier"
+)
+
+func TestClickAimsAgainIfThePageChanges(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startBrowser(t, browserOptions{}).open(startServer(t).url + "docs/")
+	for name, change := range map[string]string{
+		"another button takes its place": `document.body.prepend(newButton("other"))`,
+		"it is redrawn elsewhere":        `document.body.replaceChildren(newButton("other"), newButton("wanted"))`,
+		"another button covers it for a moment": `{
+			const cover = newButton("other");
+			cover.style.cssText = "position: fixed; inset: 0; width: 100%; height: 100%";
+			document.body.append(cover);
+			setTimeout(function uncover() { clickGuard.hasMissed ? cover.remove() : setTimeout(uncover) });
+		}`,
+	} {
+		tb.eval(`{
+			window.clicked = "";
+			window.newButton = (id) => Object.assign(document.createElement("button"),
+				{ id, textContent: id, style: "display: block; width: 9rem", onclick: () => (clicked += id) });
+			document.body.replaceChildren(newButton("wanted"));
+		}`, nil)
+		aims := 0
+		clickOn(t, tb, firstMatch("#wanted"), func(at point) {
+			if aims++; aims == 1 {
+				tb.eval(change, nil)
+			}
+			tb.clickAt(at)
+		})
+		var clicked string
+		if tb.eval("clicked", &clicked); clicked != "wanted" || aims != 2 {
+			t.Errorf("if %s, %d aims have clicked %q", name, aims, clicked)
+		}
+	}
+}
