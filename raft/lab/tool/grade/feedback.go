@@ -27,6 +27,8 @@ func Feedback(
 ) (archive []byte, undelivered []string, err error) {
 	var out bytes.Buffer
 	z := zip.NewWriter(&out)
+	platforms := (&Download{Submissions: submissions}).Platforms()
+	isUploaded := slices.Contains(platforms, Moodle) || slices.Contains(platforms, Canvas)
 	for i, m := range all {
 		if m.Remedy != "" {
 			continue
@@ -42,6 +44,10 @@ func Feedback(
 		case Canvas:
 			if name, content, err = canvasFeedback(submissions[i], content); err != nil {
 				return nil, nil, err
+			}
+		default:
+			if isUploaded { // the teacher has added this submission, so the platform has no identifier for it
+				name = ""
 			}
 		}
 		if name == "" {

@@ -64,6 +64,15 @@ func TestFeedbackForAMoodleTeamHasTheNumberOfItsFolder(t *testing.T) {
 	}
 }
 
+func TestFeedbackForASubmissionAddedByHandIsListedAsUndelivered(t *testing.T) {
+	for _, downloaded := range []string{"Wei Zhang_7_assignsubmission_file/raft.go", "doe_55_9002_raft.go"} {
+		got, undelivered := feedback(t, files{downloaded: "", "Late Student/raft.go": ""}, "everything")
+		if len(got) != 1 || len(undelivered) != 1 || undelivered[0] != "Late Student" {
+			t.Errorf("beside %s: %d files, and by hand %q", downloaded, len(got), undelivered)
+		}
+	}
+}
+
 func TestFeedbackHasNamesThatCanvasAccepts(t *testing.T) {
 	for submitted, want := range map[string]string{
 		"LATE_anon_aB3dE_9001_raft.go": "anon_aB3dE_9001_raft.go",
