@@ -274,6 +274,7 @@ test("the note about the lab counts the laptops that have it, and names the stud
   const laptops = { Ann: { laptop: "yes", lab: "ready" }, Bob: { laptop: "yes" } };
   assert.equal(noteFor(laptops), "The lab is preloaded on 1 of 2 laptops.");
   assert.equal(noteFor({ Cleo: {} }), "Cleo has no laptop, which the lab needs.");
+  assert.equal(noteFor({ Cleo: { place: "gap 1" } }), "", "she has opened the lab anyway");
   const phones = Object.fromEntries([..."ABCDEFGHIJ"].map((name) => [name, {}]));
   assert.equal(noteFor(phones), "A, B, C, D, E, F, G, H, and 2 more have no laptop, which the lab needs.");
   assert.equal(noteFor({}), "");

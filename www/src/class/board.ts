@@ -192,7 +192,8 @@ export function preloadText(people: readonly Student[]): string {
   const here = people.filter((one) => one.here);
   const laptops = here.filter((one) => one.laptop);
   const ready = laptops.filter((one) => one.lab).length;
-  const phones = here.filter((one) => !one.laptop);
+  const hasOpenedAnyway = (one: Student) => isInLab(one.activity) && !one.lacksLaptop;
+  const phones = here.filter((one) => !one.laptop && !hasOpenedAnyway(one));
   const sentences = [
     laptops.length > 0 && `The lab is preloaded on ${ready} of ${count(laptops.length, "laptop")}.`,
     phones.length > 0 && `${listNames(phones)} ${phones.length === 1 ? "has" : "have"} no laptop, which the lab needs.`,
