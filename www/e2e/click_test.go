@@ -34,7 +34,8 @@ func TestClickAimsAgainIfThePageChanges(t *testing.T) {
 			tb.clickAt(at)
 		})
 		var clicked string
-		if tb.eval("clicked", &clicked); clicked != "wanted" || aims != 2 {
+		tb.eval("clicked", &clicked)
+		if clicked != "wanted" || aims != 2 {
 			t.Errorf("if %s, %d aims have clicked %q", name, aims, clicked)
 		}
 	}

@@ -76,7 +76,8 @@ func TestStartIsNotBlamedForATermThatItsServerMayBeIn(t *testing.T) {
 	} {
 		inScenario(t, func(t *testing.T, p *scenario) {
 			p.takeOver(0, 3)
-			if run(p); p.suspects(WrongTermReturned) {
+			run(p)
+			if p.suspects(WrongTermReturned) {
 				t.Errorf("%s: %v", name, p.findings)
 			}
 		})
