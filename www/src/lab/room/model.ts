@@ -5,24 +5,10 @@ import { Emitter } from "../../ui/emitter";
 import type { Operation, Raft, RoomState, Seat, ToProgram } from "./api";
 import { RoomEvents } from "./events";
 import { checkAppends, formatReply, helpText, parseRequest, refusal } from "./labels";
-import { pendingText } from "./pending";
+import { type ClientOperation, pendingText, type StartedCommand } from "./pending";
 import { type Group, groupOf, isCut, raftOf } from "./quorum";
 import type { RoomServer } from "./server";
 import { type Sharding, shardingOf } from "./sharding";
-
-/** An operation, with the seat of the client that issued it. */
-export interface ClientOperation extends Operation {
-  client: number;
-}
-
-/** A command from this tab that a bare Raft's Start has accepted. `at` is the time, as from Date.now(). */
-export interface StartedCommand {
-  text: string;
-  index: number;
-  term: number;
-  seat: number;
-  at: number;
-}
 
 /** A message for the room's banner. */
 export interface Status {

@@ -2,7 +2,7 @@
 
 import { h, say, set } from "../../ui/dom";
 import { duration } from "../../ui/labels";
-import type { ClientOperation } from "./model";
+import type { ClientOperation } from "./pending";
 import { formatOperation } from "./labels";
 
 /** An operation is highlighted once it has been pending for this many milliseconds. */

@@ -1,10 +1,33 @@
 // Says what a write that stays pending is waiting for. Each sentence states only what the servers have reported.
 
 import { formatList } from "../../ui/labels";
-import type { RoomState } from "./api";
+import type { Operation, RoomState, Seat } from "./api";
 import { formatOperation } from "./labels";
-import type { ClientOperation, RoomModel, StartedCommand } from "./model";
 import { type Group, raftOf } from "./quorum";
+import type { Sharding } from "./sharding";
+
+/** An operation, with the seat of the client that issued it. */
+export interface ClientOperation extends Operation {
+  client: number;
+}
+
+/** A command from this tab that a bare Raft's Start has accepted. `at` is the time, as from Date.now(). */
+export interface StartedCommand {
+  text: string;
+  index: number;
+  term: number;
+  seat: number;
+  at: number;
+}
+
+/** The parts of the room's model that a pending write depends on. */
+interface Room {
+  readonly seats: readonly Seat[];
+  readonly groups: readonly Group[];
+  readonly sharding: Sharding | undefined;
+  readonly started: StartedCommand | undefined;
+  readonly slowSavers: readonly number[];
+}
 
 /** A write counts as pending after this many milliseconds, which is longer than an election takes. */
 export const pendingAfter = 2000;
@@ -12,7 +35,7 @@ export const pendingAfter = 2000;
 const servers = (seats: readonly number[]) => formatList(seats.map((seat) => `S${seat}`));
 
 /** Returns a sentence about the write that has waited longest, or "" if none is pending. */
-export function pendingText(model: RoomModel, state: RoomState, now: number): string {
+export function pendingText(model: Room, state: RoomState, now: number): string {
   const { started, groups, sharding } = model;
   if (started && now - started.at >= pendingAfter) return aboutCommand(started, model, state);
   const waiting = model.seats.flatMap(({ up, ageMs, digest }, client) =>
@@ -26,7 +49,7 @@ export function pendingText(model: RoomModel, state: RoomState, now: number): st
   return `“${formatOperation(oldest)}” ${reason}.`;
 }
 
-function aboutCommand({ text, index, term, seat }: StartedCommand, model: RoomModel, state: RoomState): string {
+function aboutCommand({ text, index, term, seat }: StartedCommand, model: Room, state: RoomState): string {
   const group = model.groups[0]!,
     command = `“${text}”, at index ${index},`,
     behind = group.running.filter((other) => raftOf(state, other)!.index < index);
