@@ -4,6 +4,7 @@ package tab
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -79,6 +80,7 @@ func checkLog(t *testing.T, s *testServer) {
 		t.Errorf("kinds %v", kinds)
 	}
 	const most = ^uint64(0)
+	isSame := func(a, b view.LogEntry) bool { return reflect.DeepEqual(a, b) }
 	for _, c := range []struct {
 		from, to uint64
 		want     []view.LogEntry
@@ -86,7 +88,7 @@ func checkLog(t *testing.T, s *testServer) {
 		{0, most, all}, {0, 0, nil}, {1, 1, all[:1]}, {3, 5, all[2:5]}, {5, 3, nil}, {last, most, all[last-1:]},
 		{last + 1, most, nil}, {most, most, nil}, {most - 1, most, nil},
 	} {
-		if got := s.Log(c.from, c.to); got == nil || !slices.Equal(got, c.want) {
+		if got := s.Log(c.from, c.to); got == nil || !slices.EqualFunc(got, c.want, isSame) {
 			t.Errorf("log from %d to %d: %d entries, want %d", c.from, c.to, len(got), len(c.want))
 		}
 	}
