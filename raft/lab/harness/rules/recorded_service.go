@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"reflect"
 	"slices"
+	"time"
 
 	"tabraft/raft/lab/harness/record"
 )
@@ -28,6 +29,9 @@ func (r *Recording) explainService(events []TimelineEvent, cause *Finding) {
 				isOffender := lane == cause.Server || cause.Server < 0 && lane >= firstClientLane
 				return isOffender && (cause.At-s.At).Abs() < sameMoment
 			})
+		}
+		if len(q.chain) == 0 && cause.Server < 0 {
+			q.addClerksReturn(cause.At)
 		}
 		q.addRequest(cause.Written)
 	})
@@ -76,6 +80,18 @@ func (q *chainBuilder) addLastStep(matches func(*record.Step) bool) {
 		}
 		q.addEnd(s, "")
 		return
+	}
+}
+
+// addClerksReturn adds the last line that a Clerk ran before one of its calls returned at a time. A step that only
+// returns has no effect, so it is not among the Steps.
+func (q *chainBuilder) addClerksReturn(at time.Duration) {
+	for e := range record.Executions(q.until) {
+		isOfClerk := e.Step.OfService && q.laneOf(e.Step.Server) >= firstClientLane
+		if isOfClerk && (at-e.At).Abs() < sameMoment {
+			q.addEnd(e.Step, "")
+			return
+		}
 	}
 }
 
