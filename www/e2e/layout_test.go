@@ -68,7 +68,7 @@ func TestLayout(t *testing.T) {
 	tb.front()
 	look := func(state string) { wantReadable(t, tb, state) }
 	look("three servers")
-	tb.click("cluster-ring .server") // opens the server's panel, which must not cover the teaching tools
+	tb.click("cluster-ring .server .disc") // opens the server's panel, which must not cover the teaching tools
 	waitText(t, tb, "tabraft-details", "term", spreadTimeout)
 	tb.eval(`document.querySelector("tabraft-teaching").toggle()`, nil)
 	waitTrue(t, tb, "the tools", spreadTimeout, `document.querySelector("tabraft-teaching").checkVisibility()`)

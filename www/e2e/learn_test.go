@@ -40,7 +40,7 @@ func stopFirstLeader(t *testing.T, tb interactiveTab) {
 	t.Helper()
 	stageHas(t, tb, "a first leader", stageLeads)
 	waitTrue(t, tb, "the next frame", spreadTimeout, `!!document.querySelector("cluster-ring [data-role=leader]")`)
-	tb.click(`cluster-ring [data-role=leader]`)
+	tb.click(`cluster-ring [data-role=leader] .disc`)
 	waitText(t, tb, "stage-scene .menu", "Stop", spreadTimeout)
 	tb.click(`stage-scene .menu button`)
 	tb.press("++")

@@ -98,7 +98,7 @@ func TestStaticSiteBelowAPath(t *testing.T) {
 	tabs[0].front()
 	waitTrue(t, tabs[0], "three servers on the ring", spreadTimeout,
 		`document.querySelectorAll("cluster-ring .server[aria-label*=term]").length === 3`)
-	tabs[0].click(`cluster-ring [aria-description*="this tab"]`)
+	tabs[0].click(`cluster-ring [aria-description*="this tab"] .disc`)
 	waitText(t, tabs[0], "tabraft-details", "tabs of this browser only", spreadTimeout)
 	leader.close()
 	c.waitLeader(gatherTimeout, 3, except(tabs, leader)...)
