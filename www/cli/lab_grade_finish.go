@@ -164,9 +164,12 @@ func (c *gradedClass) writeFeedback(all []*grade.Scorecard) error {
 	}
 	fmt.Fprintf(c.out, "%s has a feedback page for each student. %s\n", name,
 		cmp.Or(c.disclose.Words(time.Now()), "The pages show everything; -disclose limits that."))
+	pages := c.options.Folder
 	if c.disclose != nil {
-		fmt.Fprintf(c.out, "%s has the same pages.\n", filepath.Join(c.options.Folder, grade.StudentsFolder))
+		pages = filepath.Join(pages, grade.StudentsFolder)
+		fmt.Fprintf(c.out, "%s has the same pages.\n", pages)
 	}
-	c.list("Not in the archive, because the platform could not assign their pages; send those yourself", undelivered)
+	c.list("Not in the archive, because the platform could not assign their pages; send those yourself, from "+pages,
+		undelivered)
 	return nil
 }

@@ -143,6 +143,20 @@ func TestUploadIsAdvisedOnlyWithNewGrades(t *testing.T) {
 	}
 }
 
+func TestOutputSaysWhereTheUndeliveredPagesAre(t *testing.T) {
+	for level, folder := range map[string]string{"": "marks", "result": filepath.Join("marks", "for-students")} {
+		dir := classFolder(t, map[string]string{"Default group_assignsubmission_file/notes.pdf": ""})
+		args := []string{"grade", dir}
+		if level != "" {
+			args = append(args, "-disclose", level)
+		}
+		_, out, errs := lab(t, args...)
+		if want := "send those yourself, from " + filepath.Join(dir, folder) + ": "; !strings.Contains(out, want) {
+			t.Errorf("no %q in\n%s%s", want, out, errs)
+		}
+	}
+}
+
 func TestClosingLinesSayHowToUploadInOrder(t *testing.T) {
 	const moodleZip = `"Upload feedback files in a zip", and upload marks/feedback.zip`
 	const moodle, canvas, own = "Jane Doe_7_assignsubmission_file/a.pdf", "doejane_55_9001_a.pdf", "Jane Doe/a.pdf"
