@@ -252,7 +252,9 @@ export class Gaps {
     const onReference = ofService.some(needsReference)
       ? await builds.onReference((other) => other.rows(ofService, signal))
       : [];
-    return [...(onReference ?? []), ...own].map(({ gap, rows, crash }) => {
+    // A case catches a loop in the code that it calls. One that ends the program is elsewhere, as in the ticker.
+    const answers = [...(onReference ?? []), ...own].filter(({ crash }) => !crash?.includes("gapcases.endless"));
+    return answers.map(({ gap, rows, crash }) => {
       const crashed = () => ({ you: "crashes", why: `These cases end your program with “${crash}”.` });
       return { gap, rows: crash ? this.helpOf(gap)!.rows.map(crashed) : rows };
     });
