@@ -32,3 +32,16 @@ func TestOnlyRPCsToAServerThatStaysBehindAreFruitless(t *testing.T) {
 		}
 	}
 }
+
+func TestUnknownTestAllowsMoreFruitlessRPCs(t *testing.T) {
+	m := &Meter{factor: workFactor("OfTheTeacher")}
+	m.SetApplied(0, 1)
+	for range unknownFactor * (maxFruitlessRPCs + fruitlessPerEntry) {
+		m.AddDelivery(1)
+	}
+	within := m.Excess()
+	m.AddDelivery(1)
+	if beyond := m.Excess(); within != "" || !strings.Contains(beyond, "server 1 ") {
+		t.Errorf("at the limit: %q; after one more RPC: %q", within, beyond)
+	}
+}

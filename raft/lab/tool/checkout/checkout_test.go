@@ -232,11 +232,14 @@ func misbehave() {
 
 func TestEndlessRetriesToAServerThatIsBehindAreStopped(t *testing.T) {
 	tier.Lab(t)
-	files := course(t, "").Replace(t,
+	// An unknown test may make ten times the retries. On a slow computer, those would take long enough for the run to be
+	// repeated in real time, which counts nothing.
+	const knownTest = "Persist12C"
+	files := course(t, "").Replace(t, restart, knownTest,
 		"if prev > rf.lastIndex() {", "if prev > rf.lastIndex() || len(entries) > 0 && rf.me == (args.LeaderId+1)%3 {",
 		"c.agree(1)\n\tc.startAll()", "c.leader().Start(1)\n\ttime.Sleep(30 * time.Second)\n\tc.startAll()",
 		"if next >= rf.nextIndex[peer] {", "if next < 0 {")
-	want(t, build(t, files, "raft")(restart), suite.Failed, "RPCs without applying index 1")
+	want(t, build(t, files, "raft")(knownTest), suite.Failed, "RPCs without applying index 1")
 }
 
 func TestLoopThatNeverWaitsRunsInRealTime(t *testing.T) {
