@@ -42,10 +42,15 @@ const lab = {
   gaps: [["vote-refused"], ["not-committed"]],
 };
 
+/** A program's crash. */
+interface Exit {
+  stderr: string;
+}
+
 /** Returns a model whose fake compiler rejects the word "wrong", and outputs the source text as the program. `verdict`
  * decides how each run ends. */
 function setUp(
-  verdict: (request: RunRequest, program: string) => object | "loops" | "crashes" = () => ({ verdict: "passed" }),
+  verdict: (request: RunRequest, program: string) => object | "loops" = () => ({ verdict: "passed" }),
   first?: Precompiled,
   help: Help[] = ["Vote once.", "Commit what a majority has.", "Ask again."].map((rule, i) => ({
     gap: i + 1,
@@ -105,8 +110,8 @@ function setUp(
           runs.push(request as RunRequest);
           const end = verdict(request as RunRequest, program);
           void Promise.resolve().then(() => {
-            if (end === "crashes")
-              return onMessage({ kind: "exit", code: 2, errors: { text: "panic: impossible\n", dropped: 0 } });
+            if ("stderr" in Object(end))
+              return onMessage({ kind: "exit", code: 2, errors: { text: (end as Exit).stderr, dropped: 0 } });
             if ((request as RunRequest).rows) onMessage({ kind: "told", what: "rows", json: JSON.stringify(end) });
             else if ((request as RunRequest).blame)
               onMessage({ kind: "told", what: "blame", json: JSON.stringify(end) });
@@ -301,10 +306,12 @@ test("cases that pass on the student's Raft need no second program", async () =>
   assert.deepEqual([(await answer("say(yes)")).done, compiled.length], [true, 1]);
 });
 
-test("a crash in one gap's cases fails that gap, and the later gaps are still checked", async () => {
+/** Solves both gaps, while the first one's cases crash at a line. */
+async function crashAt(line: string) {
+  const stderr = `panic: impossible\n\ngoroutine 7 [running]:\nraft.f()\n\tlab/raft/${line} +0x1d\n`;
   const { model } = setUp(
     ({ rows }, program) =>
-      !rows ? { verdict: "passed" } : rows.includes(1) ? "crashes" : caseAnswers(program).slice(1),
+      !rows ? { verdict: "passed" } : rows.includes(1) ? { stderr } : caseAnswers(program).slice(1),
     undefined,
     help,
   );
@@ -312,9 +319,21 @@ test("a crash in one gap's cases fails that gap, and the later gaps are still ch
   model.files.write("leader.go", given[1]!.text.replace("commit()", "commit(yes)"));
   await model.builds.build();
   await settle();
-  const [first, second] = model.gaps.steps();
-  assert.deepEqual([first!.done, model.gaps.isUnchecked(first!), second!.done], [false, false, true]);
-  assert.match(model.gaps.cases(first!)[0]!.why!, /panic: impossible/);
+  return model.gaps;
+}
+
+test("a crash in one gap's cases fails that gap, and the later gaps are still checked", async () => {
+  const gaps = await crashAt("election.go:5"),
+    [first, second] = gaps.steps();
+  assert.deepEqual([first!.done, gaps.isUnchecked(first!), second!.done], [false, false, true]);
+  assert.match(gaps.cases(first!)[0]!.why!, /panic: impossible/);
+});
+
+test("a gap is unchecked, and not wrong, if other code crashes during its cases", async () => {
+  for (const line of ["election.go:40", "leader.go:5"]) {
+    const gaps = await crashAt(line);
+    assert.deepEqual([gaps.isUnchecked(gaps.steps()[0]!), gaps.wrong], [true, undefined], line);
+  }
 });
 
 test("a gap whose cases cannot run is unchecked, and one passing test does not solve it", async () => {

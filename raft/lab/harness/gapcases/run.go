@@ -31,6 +31,8 @@ type Missing string
 // endless is the panic value that ends an infinite loop.
 type endless struct{}
 
+func (endless) Error() string { return "a loop never ends" }
+
 // runInVirtualTime runs a case, and converts a hang into an Answer. It returns false if the case panics with Missing.
 func runInVirtualTime(row func() string) (a Answer, ok bool) {
 	defer func() {

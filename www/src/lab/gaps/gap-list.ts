@@ -93,7 +93,7 @@ export class GapList {
   }
 
   /** Returns the gap that contains a line of code. */
-  at({ file, line }: Code): Gap | undefined {
+  at({ file, line }: Pick<Code, "file" | "line">): Gap | undefined {
     return this.gaps.find(
       (gap) => (gap.file === file || gap.file.endsWith(`/${file}`)) && gap.line <= line && line <= gap.end,
     );

@@ -5,7 +5,7 @@ import type { Builds } from "../compile/builds";
 import type { Files } from "../editor/files";
 import type { SourceFile } from "../editor/source";
 import type { Code } from "../../pictures/recording";
-import type { Program } from "../run/program";
+import type { GapAnswers, Program } from "../run/program";
 import type { BrokenRule, Runs } from "../run/runs";
 import type { TestRuns } from "../run/test-runs";
 import { findGaps, type Gap, GapList } from "./gap-list";
@@ -252,10 +252,12 @@ export class Gaps {
     const onReference = ofService.some(needsReference)
       ? await builds.onReference((other) => other.rows(ofService, signal))
       : [];
-    // A case catches a loop in the code that it calls. One that ends the program is elsewhere, as in the ticker.
-    const answers = [...(onReference ?? []), ...own].filter(({ crash }) => !crash?.includes("gapcases.endless"));
+    // Other code runs during a gap's cases too, such as the ticker. If that crashes, the gap stays unchecked.
+    const crashedElsewhere = ({ gap, crash }: GapAnswers) =>
+      crash?.calls.every((call) => this.#list.at(call)?.number !== gap);
+    const answers = [...(onReference ?? []), ...own].filter((answer) => !crashedElsewhere(answer));
     return answers.map(({ gap, rows, crash }) => {
-      const crashed = () => ({ you: "crashes", why: `These cases end your program with “${crash}”.` });
+      const crashed = () => ({ you: "crashes", why: `These cases end your program with “${crash?.message}”.` });
       return { gap, rows: crash ? this.helpOf(gap)!.rows.map(crashed) : rows };
     });
   }

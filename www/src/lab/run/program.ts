@@ -114,9 +114,26 @@ export interface GapCode {
   text: string;
 }
 
-/** The answers to a gap's cases or, if the cases have ended the program, the message of the crash. */
+/** The answers to a gap's cases or, if the cases have ended the program, the crash. */
 export interface GapAnswers extends Answers {
-  crash?: string;
+  crash?: Crash;
+}
+
+export interface Crash {
+  message: string;
+  /** The calls of the goroutine that has crashed. */
+  calls: { file: string; line: number }[];
+}
+
+/** Reads a crash from what Go's runtime has printed. The first stack trace is that of the goroutine that crashed. */
+function crashIn(errors: string): Crash | undefined {
+  const message = /^(panic|fatal error): .*/m.exec(errors)?.[0],
+    trace = /^goroutine \d+.*\n(.+\n)*/m.exec(errors)?.[0] ?? "";
+  const calls = [...trace.matchAll(/([^/\s]+\.go):(\d+)/g)].map(([, file, line]) => ({
+    file: file!,
+    line: Number(line),
+  }));
+  return message === undefined ? undefined : { message, calls };
 }
 
 /** Reports whether a run has a failure or a finding to show. */
@@ -228,7 +245,7 @@ export class Program {
     const gapTexts = Object.fromEntries(all.map(({ number, text }) => [number, text]));
     const end = await this.#start({ rows: gaps.map(({ number }) => number), gapTexts }, signal);
     const answers: GapAnswers[] = read<Answers[]>(end, "rows") ?? [];
-    const crash = /^(panic|fatal error): .*/m.exec(end.errors.text)?.[0];
+    const crash = crashIn(end.errors.text);
     if (!crash || end.code === 0) return answers;
     for (const gap of gaps.filter(({ number }) => !answers.some((found) => found.gap === number)))
       answers.push(...(gaps.length > 1 ? await this.rows([gap], signal, all) : [{ gap: gap.number, rows: [], crash }]));
