@@ -217,7 +217,7 @@ func TestClosingLeaderHandsOver(t *testing.T) {
 	leader.close()
 	for _, tb := range left {
 		tb.front()
-		for _, text := range []string{gone + ", handed over leadership and left. ",
+		for _, text := range []string{gone + ", handed over leadership and went away. ",
 			fmt.Sprintf("was elected in term %d.", next.state().Term), "(2 of 3)", " took "} {
 			waitText(t, tb, "tabraft-election", text, spreadTimeout)
 		}

@@ -44,6 +44,34 @@ func TestFirefoxTour(t *testing.T) {
 	takeTour(t, &startFoxRoom(t).cluster)
 }
 
+func TestTourTellsACrashFromAClosedTab(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	r := startRoom(t, browserOptions{})
+	first := r.openTab()
+	waitText(t, first, "body.up tabraft-welcome", "Open another tab", gatherTimeout)
+	second := first.clickToOpen("tabraft-welcome button.primary")
+	r.waitCluster(2, first, second)
+	name := second.state().Name
+	wantReopen := func(isOffered bool) {
+		t.Helper()
+		waitTrue(t, first, fmt.Sprintf("the buttons that reopen a tab to be shown: %t", isOffered), spreadTimeout,
+			fmt.Sprintf(`[%q, "tabraft-details button.primary"].every((button) =>
+				document.querySelector(button).checkVisibility() === %t)`, tourButton, isOffered))
+	}
+
+	second.eval("tabraft.crash()", nil)
+	first.front()
+	waitText(t, first, tourStep, name+" has crashed. Press Restart in its tab.", leadTimeout)
+	first.click(`tabraft-ring .server[data-role="down"] .disc`)
+	waitText(t, first, "tabraft-details", "After a crash, press Restart", spreadTimeout)
+	wantReopen(false)
+
+	second.startClose()
+	waitText(t, first, tourStep, "Bring "+name+" back", leadTimeout)
+	wantReopen(true)
+}
+
 // takeTour follows the first page's tour with mouse and keyboard, and checks what is drawn after each step.
 func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 	first := c.openTab()
@@ -144,7 +172,7 @@ func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 // watchReplay opens the replay of the last election, steps through it, and returns to the room.
 func watchReplay[T visitorTab[T]](t *testing.T, tb T, closed, winner, voter string) {
 	t.Helper()
-	waitText(t, tb, "tabraft-election", "The leader, "+closed+", left. "+winner+" was elected", spreadTimeout)
+	waitText(t, tb, "tabraft-election", "The leader, "+closed+", went away. "+winner+" was elected", spreadTimeout)
 	waitText(t, tb, "tabraft-election", "(2 of 3). Failover took", spreadTimeout)
 	wantOneButton(t, tb, "Replay the election")
 	tb.click("tabraft-tour button.replay")

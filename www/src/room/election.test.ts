@@ -46,10 +46,10 @@ function summary(change: Case) {
 test("the summary names the cause of an election", async () => {
   const handover = { handover: true };
   for (const [change, cause] of [
-    [{ election: handover, closedAt: 1 }, "handed over leadership and left"],
-    [{ election: handover, bear: { reachable: false } }, "handed over leadership and left"],
+    [{ election: handover, closedAt: 1 }, "handed over leadership and went away"],
+    [{ election: handover, bear: { reachable: false } }, "handed over leadership and went away"],
     [{ election: handover }, "handed over leadership"],
-    [{ closedAt: 30 }, "left"],
+    [{ closedAt: 30 }, "went away"],
     [{ recordedBear: { cut: true } }, "was cut off"],
     [{}, "lost its leadership"],
   ] as [Case, string][]) {
@@ -61,7 +61,7 @@ test("the summary names the cause of an election", async () => {
 
 test("the cause does not depend on what the old leader has done since the election", async () => {
   for (const bear of [{ reachable: true }, { reachable: false }, null]) {
-    assert.match((await summary({ closedAt: 30, bear }))!.headline, /Bear, left/);
+    assert.match((await summary({ closedAt: 30, bear }))!.headline, /Bear, went away/);
     assert.match((await summary({ closedAt: 9000, bear }))!.headline, /Bear, lost its leadership/);
   }
 });

@@ -33,7 +33,7 @@ export interface ElectionSummary {
   /** The leader before the winner, unless this server may have missed another one in between. */
   previous: string | undefined;
   /** Why the previous leader was replaced, if the record shows it. */
-  cause: "left" | "was cut off" | undefined;
+  cause: "went away" | "was cut off" | undefined;
   /** The names of the servers that elected the winner, or "" if they are not all known. */
   electors: string;
 }
@@ -85,8 +85,8 @@ function summarize(election: Election, record: ElectionRecord, state: State): El
   if (!knowsPrevious) return { ...facts, previous: undefined, cause: undefined, headline: elected, details: tally };
 
   // After a handover, the connection may close only when the record has ended.
-  const hasLeft = cause === "left" || state.members.some((member) => member.id === previous && isAway(member)),
-    fate = handover ? `handed over leadership${hasLeft ? " and left" : ""}` : (cause ?? "lost its leadership");
+  const isGone = cause === "went away" || state.members.some((member) => member.id === previous && isAway(member)),
+    fate = handover ? `handed over leadership${isGone ? " and went away" : ""}` : (cause ?? "lost its leadership");
   const headline =
     leader === previous
       ? `${name(leader)} was re-elected in term ${term}.`
@@ -116,9 +116,10 @@ function causeOf(election: Election, { events, servers }: ElectionRecord, self: 
       winnerWasAway = events.some(({ peer, kind }) => peer === leader && kind === "opened");
     return wasCut && !winnerWasAway ? "was cut off" : undefined;
   }
-  // A server that was cut off learns of the winner late, and the previous leader may have left only after the election.
+  // A server that was cut off learns of the winner late, and the previous leader may have gone only after the election.
   const [first] = events,
     electedAt = first?.peer === previous ? first.atMs + durationMs + clockSlack : -Infinity;
-  if (events.some(({ kind, peer, atMs }) => kind === "closed" && peer === previous && atMs <= electedAt)) return "left";
+  if (events.some(({ kind, peer, atMs }) => kind === "closed" && peer === previous && atMs <= electedAt))
+    return "went away";
   return servers.some(({ id, cut, connected }) => id === previous && cut && connected) ? "was cut off" : undefined;
 }

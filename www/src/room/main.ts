@@ -2,6 +2,7 @@
 // in elements/.
 
 import { boot } from "./boot";
+import { announceCrash } from "./crashed-servers";
 import { onKey } from "../ui/dom";
 import { keepFocus } from "./focus";
 import { live } from "./live";
@@ -50,6 +51,7 @@ void boot({
     live.start(server);
     server.on("state", showInTabStrip); // also while the tab is hidden
     showInTabStrip(server.state());
+    server.on("state", announceCrash);
     server.on("state", (state) => recentCommands.observe(state));
     recentCommands.observe(server.state());
     window.dispatchEvent(new Event("tabraft"));

@@ -13,6 +13,8 @@ interface Cluster {
   /** The leader before the last election. */
   previous?: string;
   closed?: string;
+  /** Those of the closed servers whose tabs are open after a crash. */
+  crashed?: string;
   cut?: string;
   /** The servers that run in this tab. */
   hosted?: string;
@@ -66,6 +68,7 @@ function sceneOf(cluster: Cluster): Scene {
       newestCommitted: () => (writes > 0 ? { text: `w${writes - 1}`, term: writes > closedHave ? 3 : 2 } : undefined),
     },
     election: state.election ? ({ election: state.election, previous } as ElectionSummary) : undefined,
+    crashed: [...(cluster.crashed ?? "")],
   };
 }
 
@@ -131,6 +134,12 @@ test("after a detour, the tour says how to get back to its step", () => {
   walk("missed", [{ writes: 2, servers: "AB" }, "6 Open one more tab"]);
   walk("begun", [{ servers: "AB", closed: "B", leader: "" }, "1 Bring B back"]);
   walk("failover", [{ writes: 2, cut: "C" }, "6 Heal the partition"], [{ writes: 2 }, "6 Cut off the leader"]);
+});
+
+test("a crashed server is to be restarted, because a new tab would start another one", () => {
+  const crashed = { ...afterElection, writes: 2, closed: "B", crashed: "B" };
+  walk("missed", [crashed, "5 Restart B"], [{ ...crashed, closed: "BC", leader: "" }, "5 Restart B"]);
+  assert.equal(stepAt("missed", crashed).action, undefined);
 });
 
 test("a visitor who returns with one tab is asked for more, before any tab is to be closed", () => {

@@ -71,6 +71,8 @@ export interface Scene {
   commands: Pick<RecentCommands, "of" | "newestCommitted">;
   /** The election that the current leader has won, if this tab has witnessed it. */
   election: ElectionSummary | undefined;
+  /** The IDs of the members that are known to have crashed in a tab that is still open. */
+  crashed: readonly string[];
 }
 
 /** Stores how far the visitor has come, and returns the step to show, or undefined if there is no tour. */
@@ -104,7 +106,7 @@ function advance(stage: OpenStage, scene: Scene): OpenStage {
 function stepOf(stage: OpenStage, scene: Scene): Step {
   const { state } = scene,
     number = { begun: state.quorum.voters < minVoters ? 1 : 2, sent: 3, missed: 5, failover: 6, cut: 6 }[stage];
-  const obstacle = obstacleOf(state);
+  const obstacle = obstacleOf(scene);
   if (obstacle) return { number, ...obstacle };
   if (stage === "cut") return closingWords;
   const missingTabs = missingTabsOf(state);
@@ -115,7 +117,7 @@ function stepOf(stage: OpenStage, scene: Scene): Step {
   if (stage === "begun") return firstWrite(state);
   if (state.quorum.alive === state.quorum.needed) {
     const loss = `${leaderName(state)} leads, but losing it now would leave no majority.`;
-    return { number, ...reopen(state, loss) };
+    return { number, ...reopen(scene, loss) };
   }
   return stage === "sent" ? closeLeader(scene) : cutLeader(scene);
 }
@@ -124,15 +126,16 @@ function stepOf(stage: OpenStage, scene: Scene): Step {
 type Detour = Omit<Step, "number">;
 
 /** Returns the step for a tab that is not part of a working cluster, or whose cluster is partitioned. */
-function obstacleOf(state: State): Detour | undefined {
-  const partition = partitionOf(state);
+function obstacleOf(scene: Scene): Detour | undefined {
+  const { state } = scene,
+    partition = partitionOf(state);
   if (state.role === "stopped")
     return { title: "This server has stopped", text: "The tour goes on when it runs again, or in another tab." };
   if (state.role === "joining" || state.role === "learner") return { title: "Joining the cluster…", text: "" };
   if (partition) return { ...describePartition(partition, state), action: { kind: "heal" } };
   if (hasQuorum(state)) return undefined;
   if (state.problem === "no-quorum" && state.members.some(isAway))
-    return reopen(state, "Too few servers are left for a majority, so nothing can be committed.");
+    return reopen(scene, "Too few servers are left for a majority, so nothing can be committed.");
   return { title: "Waiting for a leader…", text: "This tab reaches no leader with a majority at the moment." };
 }
 
@@ -176,7 +179,8 @@ function closeLeader({ state, commands }: Scene): Step {
 
 function afterClosing({ state, commands, election }: Scene, closed: Member): Step {
   const write = commands.newestCommitted(),
-    survived = write && write.term < state.term ? `“${write.text}” survived. ` : "";
+    survived =
+      write && write.term < state.term ? `“${write.text}” survived, because a server without it cannot win. ` : "";
   return {
     number: 4,
     title: write ? "Write again" : "Write something",
@@ -193,17 +197,20 @@ function afterSecondWrite(scene: Scene): Step {
     lacking = state.members.find((member) => isAway(member) && lacksNewest(scene, member));
   const lacks = lacking ? ` ${lacking.name} lacks “${commands.newestCommitted()!.text}”.` : "",
     majority = `${shareOfVoters(state.quorum.alive, state)} are a majority, which is enough to commit.`;
-  return { number: 5, ...reopen(state, majority + lacks) };
+  return { number: 5, ...reopen(scene, majority + lacks) };
 }
 
 /** Asks for the servers that are away. The visitor cannot choose which one a new tab gets. */
-function reopen(state: State, news: string): Detour {
+function reopen({ state, crashed }: Scene, news: string): Detour {
+  const first = state.members.find(({ id }) => crashed.includes(id));
+  if (first)
+    return { title: `Restart ${first.name}`, text: `${news} ${first.name} has crashed. Press Restart in its tab.` };
   const absent = state.members.filter(isAway),
     // A new tab cannot bring back a server that is stored in another browser.
     member = absent.find((member) => mayReopen(member, state));
   const isOne = absent.length === 1,
     title = isOne ? `Bring ${absent[0]!.name} back` : `Bring ${absent.length} servers back`;
-  // A crashed server looks like a closed one, but no new tab can take it over.
+  // A crash in another browser, or on a page without HTTPS, looks like a closed tab.
   const text = `${news} If ${isOne ? "it" : "one"} only crashed, restart it in its tab.`;
   if (!member) return { title, text };
   return { title, text, action: isOne ? { kind: "reopen", member } : { kind: "open" } };

@@ -2,6 +2,7 @@
 
 import type { Member, State } from "../../client/api";
 import { button, h, onKey, renew, say } from "../../ui/dom";
+import { crashedServers } from "../crashed-servers";
 import { openAnotherTab } from "../invitation";
 import { live } from "../live";
 import { cutOff } from "../network";
@@ -32,9 +33,11 @@ export class ServerDetails extends HTMLElement {
   #away = h(
     "p",
     { class: "away" },
-    "It crashed (press Restart in its tab), its tab is closed, or its computer sleeps. A new tab in its browser " +
-      "brings this server back.",
+    "It has crashed, its tab is closed, or its computer sleeps. After a crash, press Restart in its tab. After " +
+      "closing, a new tab in its browser brings it back.",
   );
+  /** The IDs of the servers that have crashed in other tabs. */
+  #crashed: string[] = [];
   #facts = h("dl");
   #reopen = button("Reopen", () => openAnotherTab(), {
     class: "primary",
@@ -114,7 +117,10 @@ export class ServerDetails extends HTMLElement {
       if (event.key === "Escape") this.#close();
     });
     document.addEventListener("server", (event) => this.#toggle((event as CustomEvent<string>).detail));
-    live.watch((state) => this.#draw(state));
+    live.watch(async (state) => {
+      this.#crashed = this.hidden ? [] : await crashedServers(state);
+      this.#draw(state);
+    });
   }
 
   /** Opens the panel for a server, or closes the panel if it already shows that server. */
@@ -128,6 +134,7 @@ export class ServerDetails extends HTMLElement {
     this.#confirming = this.hidden = false;
     say(this.#error, "");
     if (live.state) this.#draw(live.state);
+    live.redraw();
     this.#name.focus({ preventScroll: true });
     this.scrollIntoView({ block: "nearest" });
   }
@@ -159,7 +166,7 @@ export class ServerDetails extends HTMLElement {
     this.#campaign.hidden = !member.voter || member.role === "leader" || !there;
     this.#cut.hidden = members.length < 2 || !there || cut; // the banner has the button that heals a cut
     this.#away.hidden = there || state.role === "stopped";
-    this.#reopen.hidden = there || !mayReopen(member, state);
+    this.#reopen.hidden = there || !mayReopen(member, state) || this.#crashed.includes(this.#id);
     this.#restore.hidden = !member.self || !there || state.kept.length === 0;
     this.#snapshot.hidden = !member.self || !there;
     this.#remove.hidden = member.self && !there;

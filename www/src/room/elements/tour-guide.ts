@@ -4,6 +4,7 @@
 import type { State } from "../../client/api";
 import { button, h, say, set } from "../../ui/dom";
 import { at } from "../../ui/site";
+import { crashedServers } from "../crashed-servers";
 import { lastElection } from "../election";
 import { openAnotherTab } from "../invitation";
 import { isClassRoom } from "../left-room";
@@ -44,8 +45,9 @@ export class TourGuide extends HTMLElement {
     const isBusy = isClassRoom(state.room) || document.querySelector("tabraft-lesson:not([hidden]), tabraft-welcome");
     if (!isTouring() || isBusy) return this.#show(undefined, state);
     await recentCommands.follow(state, (from, to) => live.api!.entriesOf(from, to));
-    const election = await lastElection.follow(state, () => live.api!.electionRecord());
-    this.#show(followTour({ state, commands: recentCommands, election }), state);
+    const election = await lastElection.follow(state, () => live.api!.electionRecord()),
+      crashed = await crashedServers(state);
+    this.#show(followTour({ state, commands: recentCommands, election, crashed }), state);
   }
 
   #show(step: Step | undefined, state: State): void {

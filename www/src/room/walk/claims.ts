@@ -62,6 +62,7 @@ function tourClaims(truth: Truth, ring: Screen["ring"]): Claims {
     "Close the tab of NAME": ({ servers }) => mayClose(servers[0]!),
     "Bring N servers back": ({ numbers }) => numbers[0] === ring.filter(({ id }) => isAbsent(id)).length,
     "Bring NAME back": ({ servers }) => servers.every(isAbsent),
+    "Restart NAME|NAME has crashed": ({ servers }) => places[servers[0]!]?.runs === false,
     "NAMES runs? in another server's tab": ({ servers }) => servers.every((id) => places[id]?.isExtra),
     "would leave no majority": () => leader !== undefined && !truth.isMajority(truth.survivorsOf(leader)),
     "elected NAME in place of NAME": ({ servers: [a, b] }) => a === leader && b === previous && isAbsent(b!),
@@ -98,8 +99,8 @@ function noteClaims(truth: Truth, note: string): Claims {
       .at(-1)?.atMs ?? 0;
   return {
     "The leader, NAME,": ({ servers }) => servers[0] === previous,
-    "and left": () => truth.stoppedDuring(previous, startOf(previous, term), Infinity),
-    ", left": () => truth.stoppedDuring(previous, startOf(previous, term), startOf(winner, term) + 50),
+    "and went away": () => truth.stoppedDuring(previous, startOf(previous, term), Infinity),
+    ", went away": () => truth.stoppedDuring(previous, startOf(previous, term), startOf(winner, term) + 50),
     "was cut off": () => truth.ranDuring(previous, startOf(previous, term), startOf(winner, term)),
     "NAME was elected in term N": ({ servers }) => servers[0] === winner,
     "NAME was re-elected in term N": ({ servers }) => servers[0] === winner && winner === previous,

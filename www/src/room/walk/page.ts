@@ -44,8 +44,8 @@ export class Page {
     for (const write of waiting) if (!unanswered.includes(write.value)) waiting.delete(write);
   }
 
-  /** Gets a state and draws it, as a visible page does. */
-  async draw(): Promise<Screen> {
+  /** Gets a state and draws it, as a visible page does. `crashed` stands for the locks of crashed-servers.ts. */
+  async draw(crashed: readonly string[]): Promise<Screen> {
     this.update();
     const { state, tab } = this,
       commands = this.#commands,
@@ -53,7 +53,7 @@ export class Page {
     await commands.follow(state, async (from, to) => request("log", { tab, from, to }));
     const election = await this.#lastElection.follow(state, readRecord);
     return {
-      card: followTour({ state, commands, election }),
+      card: followTour({ state, commands, election, crashed }),
       note: election && `${election.headline} ${election.details}`,
       ring: membersOf(state).map((member) => {
         const { id, standing } = serverLabels(member, state, "");

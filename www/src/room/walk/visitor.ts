@@ -81,7 +81,8 @@ export class Visitor {
     const teach = (change: object) => void request("teach", { tab, change });
     switch (act) {
       case "obey":
-        if (card?.action) return this.#press(card.action, card.text);
+        if (card?.action) return this.#press(card.action);
+        if (card?.title.startsWith("Restart")) return this.#restartAll();
         return card?.title.startsWith("Close the leader") ? this.#close(state.leader) : undefined;
       case "open":
         return void this.#open();
@@ -103,7 +104,7 @@ export class Visitor {
       case "snapshot":
         return void request(act, { tab });
       case "restart":
-        return this.#pages.forEach((page) => request("restart", { tab: page.tab }));
+        return this.#restartAll();
       case "transfer":
         return void request("transfer", { tab, id: other });
       case "linger":
@@ -125,7 +126,7 @@ export class Visitor {
   }
 
   /** Presses the tour's button. */
-  #press(action: Action, text: string): void {
+  #press(action: Action): void {
     const { tab, state } = this.#front;
     const promise = (isKept: (truth: Truth) => boolean) => void (this.#promised = { button: action.kind, isKept });
     switch (action.kind) {
@@ -133,12 +134,8 @@ export class Visitor {
         const page = this.#open();
         return page && promise((truth) => truth.runs(page.id));
       }
-      case "reopen": {
-        // The tab of a crashed server is still open, and the tour must say that only that tab can restart it.
-        const { id } = action.member,
-          hasCrashed = id in this.#truth().recorded.places;
-        return hasCrashed && /crashed/.test(text) ? undefined : this.#open() && promise((truth) => truth.runs(id));
-      }
+      case "reopen":
+        return this.#open() && promise((truth) => truth.runs(action.member.id));
       case "enter": {
         const write = this.#write();
         return promise((truth) => truth.committed(write) !== undefined);
@@ -176,6 +173,10 @@ export class Visitor {
     this.#pages = this.#pages.filter((other) => other !== page);
   }
 
+  #restartAll(): void {
+    for (const { tab } of this.#pages) request("restart", { tab });
+  }
+
   #write(): string {
     const value = String(++this.#writes),
       key = `k${this.#writes % 2}`;
@@ -206,7 +207,8 @@ export class Visitor {
   }
 
   async #look(page: Page): Promise<Screen> {
-    const screen = await page.draw();
+    const crashed = this.#pages.filter(({ state }) => state.problem === "crashed").map(({ id }) => id),
+      screen = await page.draw(crashed);
     this.findings.push(...checkAlways(screen, this.#truth(page)));
     return screen;
   }
