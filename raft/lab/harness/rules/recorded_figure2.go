@@ -103,8 +103,9 @@ func expectedState(s situation) expectation {
 
 func isFollower(state *record.Write) bool { return state.Value == firstValue(state).Value }
 
-// expectedLog follows steps 3 and 4 of AppendEntries: "delete the existing entry and all that follow it", and "Append
-// any new entries not already in the log".
+// expectedLog follows steps 2 to 4 of AppendEntries: the log has "an entry at prevLogIndex whose term matches
+// prevLogTerm", "delete the existing entry and all that follow it", and "Append any new entries not already in the
+// log".
 func (b *recordingBuilder) expectedLog(s situation) expectation {
 	if !s.accepts(appendEntries) || len(s.entries) == 0 {
 		return nil
@@ -116,6 +117,9 @@ func (b *recordingBuilder) expectedLog(s situation) expectation {
 			return true
 		}
 		after := numberedLog{w, before.first}
+		if s.args.index > before.first && after.termAt(s.args.index) != s.args.logTerm {
+			return false
+		}
 		// A log may extend beyond a late request, but a request that makes it longer also determines its end.
 		hasGrown := w.Step == s.mark.Step && w.Len > w.Previous.Len
 		return after.termAt(last) == lastTerm && (!hasGrown || after.lastIndex() == last)

@@ -180,6 +180,38 @@ func TestRecordingNamesTheLinesAtFault(t *testing.T) {
 	}
 }
 
+// A restart hides the mismatch from the rules, so the failure shows only when the follower applies its stale entry.
+func TestWeakLogCheckIsNotBlamedOnTheApplier(t *testing.T) {
+	tier.Lab(t)
+	files := course(t, "").Replace(t, "if rf.termAt(prev) != prevTerm {", "if rf.termAt(prev) > prevTerm {")
+	files["src/raft/stale_test.go"] = `package raft
+
+import ("fmt"; "testing"; "time")
+
+func TestStaleEntry(t *testing.T) {
+	c := begin(t, "")
+	c.agree(1)
+	old := c.leader()
+	for other := range servers {
+		c.net.Enable(fmt.Sprint(c.lives, old.me, other), false)
+		c.net.Enable(fmt.Sprint(c.lives, other, old.me), false)
+	}
+	old.Start(20)
+	time.Sleep(2 * time.Second)
+	for _, rf := range c.rafts {
+		if rf != old {
+			rf.Start(30)
+		}
+	}
+	time.Sleep(300 * time.Millisecond)
+	c.startAll()
+	c.leader().Start(40)
+	time.Sleep(5 * time.Second)
+}`
+	want(t, recorded(t, files, "raft")("StaleEntry"), suite.Failed,
+		"`rf.termAt(prev) > prevTerm` was false", "in (*Raft).merge")
+}
+
 func TestRecordingNamesTheLineOfACheckoutsService(t *testing.T) {
 	tier.Lab(t)
 	files := course(t, "").Replace(t, "op.Number > kv.last[op.Client] {",
