@@ -133,7 +133,7 @@ func closeLeaderOfOwnRaft(t *testing.T, host *tab) {
 	survivor.front()
 	waitText(t, survivor, "section.trouble", "2 of 3 servers running, which is enough", labRunTimeout)
 	waitText(t, survivor, "section.trouble", "leads the majority", labRunTimeout)
-	waitText(t, survivor, "cluster-ring", "tab closed", loadTimeout)
+	waitText(t, survivor, "cluster-ring", "away", loadTimeout)
 	wantReadable(t, survivor, "own Raft without its leader")
 	for _, tb := range except(tabs, leader) {
 		tb.close()

@@ -22,7 +22,8 @@ export function roleOf({ leader, candidate }: Raft): "leader" | "candidate" | "f
 
 /** Describes a server in a few words. */
 export function status({ up, ageMs, digest }: Seat): string {
-  if (!up) return digest ? "tab closed" : "not started";
+  // A tab that is stalled for long loses its connection, just as a closed one does.
+  if (!up) return digest ? "away" : "not started";
   if (!digest?.raft) return digest?.trouble ? "crashed" : "starting";
   if (ageMs > silentAfter) return `silent for ${Math.round(ageMs / 1000)} s`;
   return digest.raft.blocked ? "GetState hangs" : roleOf(digest.raft);
