@@ -174,7 +174,16 @@ func clusterOf[T tabLike](voters int, tabs []T) (leader T, states []State, err e
 // put sets a key from a tab and records the write as acknowledged.
 func (c *cluster[T]) put(tb T, key, value string) Result {
 	c.t.Helper()
-	result := tb.must("put", key, value)
+	var result Result
+	waitFor(c.t, fmt.Sprintf("%v to put %s", tb, key), leadTimeout, func() (err error) {
+		// A busy machine can lose its leader at any time. The page then says so, and a user would try again.
+		result, err = tb.command("put", key, value)
+		var failure *Failure
+		if err != nil && (!errors.As(err, &failure) || failure.Code != "uncertain") {
+			c.t.Fatalf("%v: put %s %s: %v", tb, key, value, err)
+		}
+		return err
+	})
 	if result.value() != value || result.Index == 0 || result.Term == 0 {
 		c.t.Errorf("%v: put %s %s gave %s at index %d of term %d", tb, key, value, result.value(), result.Index, result.Term)
 	}

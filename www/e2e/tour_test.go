@@ -83,10 +83,7 @@ func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 	tabs := []T{first, second, second.clickToOpen(tourButton)}
 	c.waitCluster(3, tabs...)
 	// Slow motion lengthens the election timeout, so that a busy machine causes no elections of its own.
-	first.eval("tabraft.teach({slow: 8})", nil)
-	for _, tb := range tabs {
-		waitTrue(t, tb, "slow motion", gatherTimeout, "tabraft.state().teaching.slow === 8")
-	}
+	slowDown(t, 8, tabs)
 	tb := except(tabs, c.waitCluster(3, tabs...))[0]
 	const green, circle = "✓ color = green", "✓ shape = circle"
 	everywhere := func(commands string) map[string]string {
@@ -123,13 +120,19 @@ func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 	leader.front() // so both survivors are hidden during the election
 	leader.startClose()
 	successor, _ := c.waitLeader(leadTimeout, 3, survivors...)
-	for _, survivor := range []T{survivors[1], tb} {
+	for _, survivor := range survivors {
 		survivor.front()
 		waitText(t, survivor, tourStep, "Write again", spreadTimeout)
+	}
+	// Another election would replace the replay, so the timeout is now longer than any wait of this test.
+	slowDown(t, 100, survivors)
+	for _, survivor := range []T{survivors[1], tb} {
+		survivor.front()
 		waitDrawn(t, survivor, map[string]string{closed: green, here: green, other: green})
 		watchReplay(t, survivor, closed, successor.state().Name, except(survivors, successor)[0].state().Name)
 	}
 	lookAtTour(t, tb, "3 kill")
+	slowDown(t, 8, survivors)
 
 	tb.press("/put shape circle" + kb.Enter)
 	both := green + ", " + circle
@@ -167,6 +170,15 @@ func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 	waitText(t, leader, tourStep, "That is Raft", leadTimeout)
 	leader.click(`tabraft-tour [aria-label="End the tour"]`)
 	waitTrue(t, leader, "the tour to end", spreadTimeout, `document.querySelector("tabraft-tour").hidden`)
+}
+
+// slowDown sets the room's slow motion, and waits until all tabs have it.
+func slowDown[T anyTab](t *testing.T, factor int, tabs []T) {
+	t.Helper()
+	tabs[0].eval(fmt.Sprintf("tabraft.teach({slow: %d})", factor), nil)
+	for _, tb := range tabs {
+		waitTrue(t, tb, "slow motion", gatherTimeout, fmt.Sprintf("tabraft.state().teaching.slow === %d", factor))
+	}
 }
 
 // watchReplay opens the replay of the last election, steps through it, and returns to the room.
