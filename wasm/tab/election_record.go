@@ -30,9 +30,16 @@ type electionTrace struct {
 	last      view.ElectionRecord // the last election that has ended; its Term is 0 if there was none
 	window    int                 // what remains of firstEntryWindow for last
 	connected map[raft.ID]bool
-	// leaderTerm is the term of the newest leader, or 0 before the first one. voteTerm is the last term in which this
-	// server has asked for votes or granted one. The leaders of earlier terms than these are ignored.
-	leaderTerm, voteTerm uint64
+	// leaderTerm is the term of the newest leader, or 0 before the first one. ownTerm is this server's term. The leaders
+	// of earlier terms than these are ignored.
+	leaderTerm, ownTerm uint64
+}
+
+// setTerm records this server's term.
+func (t *electionTrace) setTerm(term uint64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.ownTerm = term
 }
 
 // addMessage records a message that this server has sent or received.
@@ -42,12 +49,8 @@ func (t *electionTrace) addMessage(m *raft.Message, received bool) {
 	switch m.Type {
 	case raft.RequestPreVote, raft.RequestPreVoteReply, raft.RequestVote, raft.RequestVoteReply, raft.TimeoutNow:
 		t.add(t.eventOf(m, received))
-		isVote := m.Type == raft.RequestVote || m.Type == raft.RequestVoteReply
-		if isVote && !received && !m.Reject {
-			t.voteTerm = m.Term
-		}
 	case raft.AppendEntries, raft.InstallSnapshot:
-		if m.Term >= max(t.leaderTerm, t.voteTerm) {
+		if m.Term >= max(t.leaderTerm, t.ownTerm) {
 			t.addLeaderMessage(t.eventOf(m, received))
 		}
 	case raft.AppendEntriesReply:

@@ -170,6 +170,9 @@ func (inc *incarnation) observe(e node.Event) {
 	}
 	switch e.Kind {
 	case node.EventRole:
+		if inc.trace != nil {
+			inc.trace.setTerm(e.Term)
+		}
 		inc.updateLeader(e.Peer)
 		inc.roomChanged()
 		inc.ephemeral.checkSoon()

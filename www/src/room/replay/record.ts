@@ -162,7 +162,8 @@ class ReplayBuilder {
     const loss = this.#parts.find(({ kind }) => kind === "loss")?.events[0];
     if (this.#parts.some(({ kind }) => kind === "handover") || (loss && reasons.hasStartedCampaign(loss))) return;
     const isSameLeader = oldLeaderOf(record.events, this.#self) === this.summary.previous;
-    if (election.handover && isSameLeader) {
+    // A server that was cut off has timed out by itself, and learns of the handover only later.
+    if (election.handover && isSameLeader && request === voteOf(this.summary)) {
       const asks = `${reasons.name(election.previous)} has asked ${reasons.name(election.leader)} to take over`;
       return this.#step("Handover", [], () => `${asks}, so nobody waits for a timeout.`);
     }

@@ -18,4 +18,8 @@ export const rareWalks: readonly { seed: number; text: string }[] = [
   },
   // A tab on the leader's side of a partition counts no quorum, while a learner replaces a voter.
   { seed: 30111, text: fiveTabs + "toggle-check-quorum:1,write:0,open:1,cut:0,split:3,new-room:4" },
+  // After healing, a server in a high term gets a heartbeat of the old leader, which it rejects.
+  { seed: 210048, text: fiveTabs + "open:0,open:0,toggle-pre-vote:3,split:1,toggle-pre-vote:5,split:2,heal:2" },
+  // A server that was cut off times out, and learns of a handover much later.
+  { seed: 210049, text: fiveTabs + "open:0,cut:2,transfer:0,obey:2" },
 ];

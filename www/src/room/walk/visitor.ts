@@ -129,6 +129,9 @@ export class Visitor {
   #press(action: Action): void {
     const { tab, state } = this.#front;
     const promise = (isKept: (truth: Truth) => boolean) => void (this.#promised = { button: action.kind, isKept });
+    // If two tabs change the partition at the same time, one of the changes wins.
+    const before = this.#truth(),
+      promiseOfPartition = before.wasPartitionChanging(before.recorded.now) ? () => {} : promise;
     switch (action.kind) {
       case "open": {
         const page = this.#open();
@@ -142,10 +145,10 @@ export class Visitor {
       }
       case "cut":
         request("teach", { tab, change: { groups: cutOff(state.teaching.groups, action.member.id) } });
-        return promise(({ leader }) => leader !== undefined && leader !== action.member.id);
+        return promiseOfPartition(({ leader }) => leader !== undefined && leader !== action.member.id);
       case "heal":
         request("teach", { tab, change: { groups: [] } });
-        return promise(({ recorded }) => recorded.teaching.groups.length === 0);
+        return promiseOfPartition(({ recorded }) => recorded.teaching.groups.length === 0);
       case "learn":
         return storeStage("begun"); // so that the rest of the walk has a tour
     }
