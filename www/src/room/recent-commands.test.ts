@@ -121,6 +121,13 @@ test("a server that has returned and left again is no longer said to lack a writ
   assert.equal((await tab.show({}, {}, { ...closed, lastIndex: 1 }))[2], "x = 1 ?");
 });
 
+test("an old leader in a later term is no longer said to store its uncommitted write", async () => {
+  const tab = Object.assign(new Tab(), { log: ["put x = 1"] }),
+    uncommitted = { commitIndex: 0 };
+  assert.equal((await tab.show(uncommitted, { ...uncommitted, role: "leader" }))[1], "x = 1 stored");
+  assert.equal((await tab.show(uncommitted, { ...uncommitted, term: 3 }))[1], "x = 1 ?");
+});
+
 test("a value cannot pass for another kind of entry, or for other words", async () => {
   const tab = Object.assign(new Tab(), { log: ["put x = 1 (repeated, no effect)", "put y = ", "put z = a\u202eb"] });
   assert.equal(

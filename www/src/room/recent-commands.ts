@@ -99,8 +99,11 @@ export class RecentCommands {
     for (const member of membersOf(state)) {
       for (const command of this.#commands) {
         const key = markKey(member.id, command);
-        const mark = markOf(command, member, state, this.#leftAt.get(member.id));
-        this.#marks.set(key, combine(before.get(key), mark, member, command.index <= state.commitIndex));
+        const mark = markOf(command, member, state, this.#leftAt.get(member.id)),
+          isCommitted = command.index <= state.commitIndex;
+        // In a later term, a leader may have replaced an entry that this tab does not know to be committed.
+        if (before.get(key) === "stored" && member.term > command.term && !isCommitted) before.delete(key);
+        this.#marks.set(key, combine(before.get(key), mark, member, isCommitted));
       }
     }
   }

@@ -36,7 +36,7 @@ function checkServer({ id, label, term, commands }: Screen["ring"][number], trut
     want(hadRole(role.replace("-", "")), "it has another role or term", `${label} in term ${term}`);
   if (place.startsWith("in ")) want(truth.recorded.places[id]?.isExtra === true, "it has a tab of its own");
   for (const { text, mark } of commands) {
-    if (mark === "missing") want(!truth.has(id, text), "a write is not missing", text);
+    if (mark === "missing") want(!truth.has(id, text) || truth.wasBackUnseen(id), "a write is not missing", text);
     if (mark === "stored") want(truth.has(id, text), "a write is not stored", text);
   }
   return findings;

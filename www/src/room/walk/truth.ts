@@ -65,6 +65,15 @@ export class Truth {
     return times.some((time) => Math.abs(time - atMs) <= reportDelay);
   }
 
+  /** Reports whether a server is closed, and last ran too briefly to report anything to the other tabs. */
+  wasBackUnseen(id: string): boolean {
+    const stops = this.rolesDuring(id, 0, Infinity).flatMap((standing, i, all) =>
+      standing.role === "stopped" ? [{ from: standing.atMs, to: all[i + 1]?.atMs }] : [],
+    );
+    const [earlier, last] = stops.slice(-2);
+    return last !== undefined && last.to === undefined && last.from - earlier!.to! < reportDelay;
+  }
+
   hasLed(id: string): boolean {
     return this.rolesDuring(id, 0, Infinity).some(({ role }) => role === "leader");
   }
