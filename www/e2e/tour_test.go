@@ -72,6 +72,19 @@ func TestTourTellsACrashFromAClosedTab(t *testing.T) {
 	wantReopen(true)
 }
 
+func TestDetailsOfferToReopenOnlyTheServerThatANewTabGets(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tabs := startRoom(t, browserOptions{}).openTabs(3)
+	tabs[1].close()
+	tabs[0].front()
+	waitText(t, tabs[0], "tabraft-ring", "away", leadTimeout)
+	tabs[0].click(`tabraft-ring .server[data-role="down"] .disc`)
+	waitText(t, tabs[0], "tabraft-details button.primary", "Reopen", spreadTimeout)
+	tabs[2].close()
+	waitText(t, tabs[0], "tabraft-details button.primary", "Open another tab", leadTimeout)
+}
+
 // takeTour follows the first page's tour with mouse and keyboard, and checks what is drawn after each step.
 func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 	first := c.openTab()

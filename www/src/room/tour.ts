@@ -211,9 +211,9 @@ function reopen({ state, crashed }: Scene, news: string): Detour {
   const isOne = absent.length === 1,
     title = isOne ? `Bring ${absent[0]!.name} back` : `Bring ${absent.length} servers back`;
   // A crash in another browser, or on a page without HTTPS, looks like a closed tab.
-  const text = `${news} If ${isOne ? "it" : "one"} only crashed, restart it in its tab.`;
-  if (!member) return { title, text };
-  return { title, text, action: isOne ? { kind: "reopen", member } : { kind: "open" } };
+  const advice = `If ${isOne ? "it" : "one"} only crashed, restart it in its tab.`;
+  if (!member) return { title, text: `${news} A server returns only in the browser where it ran. ${advice}` };
+  return { title, text: `${news} ${advice}`, action: isOne ? { kind: "reopen", member } : { kind: "open" } };
 }
 
 function cutLeader({ state, commands }: Scene): Step {

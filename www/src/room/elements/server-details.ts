@@ -34,15 +34,12 @@ export class ServerDetails extends HTMLElement {
     "p",
     { class: "away" },
     "It has crashed, its tab is closed, or its computer sleeps. After a crash, press Restart in its tab. After " +
-      "closing, a new tab in its browser brings it back.",
+      "closing, each new tab in its browser brings back the server that was closed last.",
   );
   /** The IDs of the servers that have crashed in other tabs. */
   #crashed: string[] = [];
   #facts = h("dl");
-  #reopen = button("Reopen", () => openAnotherTab(), {
-    class: "primary",
-    title: "A new tab takes over a closed server of this browser",
-  });
+  #reopen = button("", () => openAnotherTab(), { class: "primary" });
   #lead = button("Make leader", () => this.#do(() => live.api?.transfer(this.#id)));
   #campaign = button(
     "Time out now",
@@ -166,7 +163,9 @@ export class ServerDetails extends HTMLElement {
     this.#campaign.hidden = !member.voter || member.role === "leader" || !there;
     this.#cut.hidden = members.length < 2 || !there || cut; // the banner has the button that heals a cut
     this.#away.hidden = there || state.role === "stopped";
-    this.#reopen.hidden = there || !mayReopen(member, state) || this.#crashed.includes(this.#id);
+    const closed = members.filter((m) => m.transport === "" && mayReopen(m, state) && !this.#crashed.includes(m.id));
+    this.#reopen.hidden = !closed.includes(member);
+    say(this.#reopen, closed.length > 1 ? "Open another tab" : "Reopen"); // the visitor cannot choose among several
     this.#restore.hidden = !member.self || !there || state.kept.length === 0;
     this.#snapshot.hidden = !member.self || !there;
     this.#remove.hidden = member.self && !there;
