@@ -162,6 +162,9 @@ func (x *extraction) open(inside string) (files fs.FS, folder string, err error)
 		return nil, "", err
 	}
 	if named := path.Clean(strings.TrimPrefix(inside+"/", x.wrapper)); inside != "" {
+		if RaftBelow(files, named, Module) == "." { // the page's export, which has no go.mod to mark its root
+			return files, named, nil
+		}
 		if found, _ := read(files, named); len(found) > 0 {
 			return checkoutOf(files, named)
 		}

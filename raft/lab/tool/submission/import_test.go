@@ -231,7 +231,7 @@ func FuzzImport(f *testing.F) {
 // A service in a subfolder of the Raft, as in the lab's page, is imported with the Raft. If the service itself is
 // imported, its Raft is placed in a subfolder.
 func TestServiceInAFolderOfTheRaft(t *testing.T) {
-	saved := unpack(t, `
+	const export = `
 -- raft.go --
 package raft
 
@@ -244,12 +244,15 @@ import raft "myraft"
 func MakeClerk() {}
 
 func StartKVServer(me int) { raft.Make() }
-`)
+`
+	saved := unpack(t, export)
 	for folder, want := range map[string]map[string]string{
 		".":      {"raft.go": "package raft", "kvraft/server.go": `raft "mine"`},
 		"kvraft": {"raft/raft.go": "package raft", "server.go": `raft "mine/raft"`},
 	} {
-		w, err := Import(saved, folder, "mine")
+		files, inside, err := Open([]byte(export), folder)
+		must.Succeed(t, err)
+		w, err := Import(files, inside, "mine")
 		must.Succeed(t, err)
 		for name, text := range want {
 			if len(w.Files) != len(want) || !strings.Contains(w.Files[name], text) {
