@@ -46,7 +46,7 @@ func (l *lab) noLeader() {
 		}
 		if term, leads := l.state(i); leads {
 			l.Failf(rules.UnexpectedLeader,
-				"server %d claims to be the leader of term %d, but no majority could have elected it", i, term)
+				"server %d claims to be the leader of term %d, although it is not connected to a majority", i, term)
 		}
 	}
 }
