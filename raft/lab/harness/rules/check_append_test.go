@@ -104,6 +104,7 @@ func TestLogScenarios(t *testing.T) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
 			p.save(0)
+			p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1}, &appendReply{2, false})
 			p.GetStateReturned(0, 1, 2, true)
 		}},
 		"snapshot saved only once": {SnapshotLost, func(p *scenario) {

@@ -56,6 +56,17 @@ func TestWrongTermFromGetStateIsNotTwoLeaders(t *testing.T) {
 	})
 }
 
+func TestTermFromGetStateThatNoMessageHadIsNotAFailureToStepDown(t *testing.T) {
+	inScenario(t, func(t *testing.T, p *scenario) {
+		p.takeOver(0, 1)
+		p.GetStateReturned(0, 1, 2, true)
+		p.expect(t, "")
+		if d := p.Explain(BadState).Diagnosis; d == nil || !strings.Contains(d.Text, "returned term 2 from GetState") {
+			t.Errorf("the diagnosis is %+v", d)
+		}
+	})
+}
+
 // These servers have other bugs or none, and may really be in the term that Start returns.
 func TestStartIsNotBlamedForATermThatItsServerMayBeIn(t *testing.T) {
 	for name, run := range map[string]func(*scenario){

@@ -94,8 +94,8 @@ func (o *Observer) GetStateReturned(id, incarnation, term int, isLeader bool) {
 		}
 		term += o.events.termShift
 		returned := term
-		if isLeader { // a higher term is taken on trust, because GetState is often the first to reveal one
-			term = max(returned, o.realTerm(s, returned, 0))
+		if isLeader {
+			term = o.realTerm(s, returned, 0)
 		}
 		if last := s.lastState; last.incarnation != incarnation || last.term != term || last.isLeader != isLeader {
 			o.record(id, -1, event{kind: stateSeen, term: term, isLeader: isLeader})
