@@ -58,6 +58,7 @@ var elections = []Table{
 				state{currentTerm: 4, votedFor: 0}, 3},
 		},
 		run: func(p *program, given state, input any) string {
+			given.log, given.commitIndex = []int{0, 1, 1, 2}, 2
 			s := p.server(given)
 			return s.callLocked("observeTerm", []any{input}, func(result []reflect.Value) string {
 				role, voted := s.number("role"), "no vote"
@@ -66,6 +67,14 @@ var elections = []Table{
 				}
 				name := []string{"follower", "candidate", "leader"}[role]
 				text := fmt.Sprintf("%s, term %d, %s", name, s.number("currentTerm"), voted)
+				for _, kept := range []string{"commitIndex", "lastApplied"} {
+					if s.number(kept) != given.commitIndex {
+						return text + ", and " + kept + " has changed"
+					}
+				}
+				if s.terms() != terms(given.log) {
+					return text + ", and the log has changed"
+				}
 				if len(result) == 1 && result[0].Kind() == reflect.Bool &&
 					result[0].Bool() != (input.(int) > given.currentTerm) {
 					return text + fmt.Sprintf(", and observeTerm returns %v", result[0].Bool())

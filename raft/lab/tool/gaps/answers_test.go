@@ -67,6 +67,9 @@ var termAnswers = []answer{
 		"rf.votedFor = nobody", "rf.votedFor = rf.me", "ReElection2A", violates(rules.VoteRefused)},
 	{"role-kept", "A leader stays leader in a higher term.",
 		"	rf.role = Follower\n", "", "ReElection2A", violates(rules.StaysLeader)},
+	{"applied-again", "A new term starts with new volatile state.",
+		"	rf.role = Follower\n", "	rf.role = Follower\n	rf.commitIndex, rf.lastApplied = 0, 0\n", "Rejoin2B",
+		violates(rules.AppliedTwice)},
 	{"role-candidate", "A candidate without votes behaves like a follower.",
 		"rf.role = Follower", "rf.role = Candidate", "", nil},
 }
