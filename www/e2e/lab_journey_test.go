@@ -166,7 +166,11 @@ func wantSteadyRows(t *testing.T, tb *tab) {
 	if slices.Max(tops)-slices.Min(tops) > 1 {
 		t.Errorf("the last server's row has stood at %v", tops)
 	}
-	tb.clickText("lab-seat summary", "S1")
+	tb.clickText("lab-seat summary", "S2")
+	waitTrue(t, tb, "the row above to stay open", spreadTimeout, `document.querySelectorAll("lab-seat [open]").length === 2`)
+	for _, seat := range []string{"S2", "S1"} {
+		tb.clickText("lab-seat summary", seat)
+	}
 }
 
 // enterUntilDrawn types a command into a lab room's console until the ring shows it as committed at n servers. On a busy

@@ -23,7 +23,8 @@ export class RoomSeat extends HTMLElement {
   #move = button("", () => this.#model.parts.openTab(this.#seat), { title: "Closing that tab crashes the server" });
   #links = h("div", { class: "links" });
   #statistics = h("p", { class: "facts", tabindex: 0, role: "group", "aria-label": "Statistics" });
-  #details = h("details", { name: "server" });
+  // Several rows can be open, because closing one would move the rows below it, also the one under the pointer.
+  #details = h("details");
 
   begin(model: RoomModel, seat: number): void {
     [this.#model, this.#seat] = [model, seat];
