@@ -306,9 +306,10 @@ test("cases that pass on the student's Raft need no second program", async () =>
   assert.deepEqual([(await answer("say(yes)")).done, compiled.length], [true, 1]);
 });
 
-/** Solves both gaps, while the first one's cases crash at a line. */
+/** Solves both gaps, while a goroutine that the first one starts crashes at a line. */
 async function crashAt(line: string) {
-  const stderr = `panic: impossible\n\ngoroutine 7 [running]:\nraft.f()\n\tlab/raft/${line} +0x1d\n`;
+  const trace = `raft.f()\n\tlab/raft/${line} +0x1d\ncreated by raft.gap1\n\tlab/raft/election.go:5 +0x2\n`,
+    stderr = `panic: impossible\n\ngoroutine 7 [running]:\n${trace}`;
   const { model } = setUp(
     ({ rows }, program) =>
       !rows ? { verdict: "passed" } : rows.includes(1) ? { stderr } : caseAnswers(program).slice(1),

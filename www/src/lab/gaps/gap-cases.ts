@@ -23,7 +23,7 @@ function whyUnchecked(ofService: boolean): string {
   const needs = ofService
     ? "They need the given names in the service, and run it on the lab's Raft, which lacks any methods that you added."
     : "They need the given names of the functions and variables.";
-  return `${needs} Without them, the gap is ticked only when all tests of its part pass.`;
+  return `${needs} Without them, a new answer is ticked only when all tests of its part pass.`;
 }
 
 export function gapCases({ gaps, files, runs }: Model): HTMLElement {

@@ -121,14 +121,14 @@ export interface GapAnswers extends Answers {
 
 export interface Crash {
   message: string;
-  /** The calls of the goroutine that has crashed. */
+  /** The calls of the goroutine that has crashed, without the line that has started it. */
   calls: { file: string; line: number }[];
 }
 
 /** Reads a crash from what Go's runtime has printed. The first stack trace is that of the goroutine that crashed. */
 function crashIn(errors: string): Crash | undefined {
   const message = /^(panic|fatal error): .*/m.exec(errors)?.[0],
-    trace = /^goroutine \d+.*\n(.+\n)*/m.exec(errors)?.[0] ?? "";
+    trace = /^goroutine \d+.*\n((?!created by ).+\n)*/m.exec(errors)?.[0] ?? "";
   const calls = [...trace.matchAll(/([^/\s]+\.go):(\d+)/g)].map(([, file, line]) => ({
     file: file!,
     line: Number(line),
