@@ -167,7 +167,8 @@ func wantSteadyRows(t *testing.T, tb *tab) {
 		t.Errorf("the last server's row has stood at %v", tops)
 	}
 	tb.clickText("lab-seat summary", "S2")
-	waitTrue(t, tb, "the row above to stay open", spreadTimeout, `document.querySelectorAll("lab-seat [open]").length === 2`)
+	waitTrue(t, tb, "the row above to stay open", spreadTimeout,
+		`document.querySelectorAll("lab-seat [open]").length === 2`)
 	for _, seat := range []string{"S2", "S1"} {
 		tb.clickText("lab-seat summary", seat)
 	}
