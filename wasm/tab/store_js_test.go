@@ -160,6 +160,7 @@ func TestOnlyAVisitChangesTheDefaultRoom(t *testing.T) {
 	}{
 		{Page{Fragment: older.Fragment(), Continues: true}, newer},
 		{Page{Fragment: newer.Fragment(), Continues: true}, newer},
+		{Page{Fragment: older.Fragment(), Hidden: true}, newer},
 		{Page{Fragment: older.Fragment()}, older},
 	} {
 		_, _, err := step.page.chooseRoom(d)
