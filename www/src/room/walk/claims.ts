@@ -30,7 +30,7 @@ function checkServer({ id, label, term, commands }: Screen["ring"][number], trut
       holds || findings.push({ kind: `ring: ${kind}`, details: `${truth.name(id)}: ${details}` });
   const [role = "", place = ""] = label.split(", "),
     hadRole = (...roles: string[]) => truth.recentRoles(id).some((s) => roles.includes(s.role) && s.term === term);
-  if (role === "away" || role === "stopped" || role.startsWith("removed in")) want(!truth.runs(id), "it is not away");
+  if (role === "away" || role === "stopped" || role.includes("removed")) want(!truth.runs(id), "it is not away");
   else if (role !== "not known") want(truth.runs(id), "it does not run");
   if (truth.runs(id) && /^(leader|candidate|pre-candidate|follower)$/.test(role))
     want(hadRole(role.replace("-", "")), "it has another role or term", `${label} in term ${term}`);
