@@ -88,7 +88,7 @@ func (q *chainBuilder) addLastStep(matches func(*record.Step) bool) {
 func (q *chainBuilder) addClerksReturn(at time.Duration) {
 	for e := range record.Executions(q.until) {
 		isOfClerk := e.Step.OfService && q.laneOf(e.Step.Server) >= firstClientLane
-		if isOfClerk && (at-e.At).Abs() < sameMoment {
+		if isOfClerk && e.At <= at && at-e.At < sameMoment {
 			q.addEnd(e.Step, "")
 			return
 		}

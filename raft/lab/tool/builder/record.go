@@ -55,7 +55,7 @@ func (replay Replay) Record(ctx context.Context, r Result) Result {
 func (replay Replay) untilAlike(ctx context.Context, r Result) (Result, error) {
 	why := errors.New("the replays of this seed did not fail in the same way")
 	until := cmp.Or(cmp.Or(r.Failure, r.Beyond).Timeline, &rules.Timeline{}).Until
-	var passed *Result // a replay that passes the test, but breaks the rule to which the failure is attributed
+	var fallback *Result // a replay that explains the failure only in part
 	for range maxReplays {
 		again, err := replay(ctx, r.Test, r.Seed, until)
 		if err != nil {
@@ -72,19 +72,21 @@ func (replay Replay) untilAlike(ctx context.Context, r Result) (Result, error) {
 		case g != nil && g.Timeline != nil && g.Timeline.Spins != nil:
 			return again, spinError(g.Timeline.Spins)
 		case !endsAlike(r, again):
-			if passed == nil && breaksDiagnosedRule(r, again) {
-				passed = &again
+			if fallback == nil && breaksDiagnosedRule(r, again) {
+				fallback = &again
 			}
 		case g.Timeline == nil:
 			why = errors.New("the lab could not observe the replay's servers")
 		case g.Timeline.Recording == nil: // the replay may have failed later than the first run
 			why, until = errors.New("the recording ended before the replay did"), g.Timeline.Until
+		case until > 0 && g.Timeline.Until > until: // if only by nanoseconds, the lines that matter most are missing
+			fallback, until = &again, g.Timeline.Until
 		default:
 			return again, nil
 		}
 	}
-	if passed != nil {
-		return *passed, nil
+	if fallback != nil {
+		return *fallback, nil
 	}
 	return r, why
 }

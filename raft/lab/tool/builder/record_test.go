@@ -43,6 +43,28 @@ func TestReportComesWhollyFromTheFirstReplayThatFails(t *testing.T) {
 	}
 }
 
+func TestReplayIsRepeatedIfItsRecordingEndsBeforeItsViolation(t *testing.T) {
+	failedAt := func(at time.Duration, message string) Result {
+		return Result{Result: suite.Result{Verdict: suite.Failed, Failure: &suite.Failure{Message: message,
+			Timeline: &rules.Timeline{Until: at, Recording: &rules.Recording{}}}}}
+	}
+	for want, violations := range map[string][]time.Duration{
+		"recorded until 100ns": {99},
+		"recorded until 101ns": {101, 100},
+		"recorded until 102ns": {101, 102, 103}, // an incomplete recording is better than none
+	} {
+		replay := func(_ context.Context, _ string, _ uint64, until time.Duration) (Result, error) {
+			at := violations[0]
+			violations = violations[1:]
+			return failedAt(at, "recorded until "+until.String()), nil
+		}
+		f := Replay(replay).Record(t.Context(), failedAt(100, "not recorded")).Failure
+		if f.Message != want || f.Replay != "" {
+			t.Errorf("got %q (%s), want %q", f.Message, f.Replay, want)
+		}
+	}
+}
+
 func TestReplayThatIsStoppedOrSpinsIsNotRepeated(t *testing.T) {
 	loop := &rules.Code{File: "src/raft/raft.go", Line: 97, Func: "(*Raft).ticker"}
 	for why, result := range map[string]suite.Result{
