@@ -98,12 +98,9 @@ export class RecentCommands {
     this.#marks = new Map();
     for (const member of membersOf(state)) {
       for (const command of this.#commands) {
-        const key = markKey(member.id, command);
-        const mark = markOf(command, member, state, this.#leftAt.get(member.id)),
-          isCommitted = command.index <= state.commitIndex;
-        // In a later term, a leader may have replaced an entry that this tab does not know to be committed.
-        if (before.get(key) === "stored" && member.term > command.term && !isCommitted) before.delete(key);
-        this.#marks.set(key, combine(before.get(key), mark, member, isCommitted));
+        const key = markKey(member.id, command),
+          mark = markOf(command, member, state, this.#leftAt.get(member.id));
+        this.#marks.set(key, combine(before.get(key), mark, { member, command, state }));
       }
     }
   }
@@ -175,10 +172,12 @@ function markOf({ index, term }: LogEntry, member: Member, state: State, leftAt 
 function combine(
   before: Mark | undefined,
   now: Mark | undefined,
-  member: Member,
-  isCommitted: boolean,
+  { member, command, state }: { member: Member; command: LogEntry; state: State },
 ): Mark | undefined {
   if (before === "committed") return before;
+  // In a later term, a leader may have replaced an entry that this tab does not know to be committed.
+  const isCommitted = command.index <= state.commitIndex;
+  if (before === "stored" && member.term > command.term && !isCommitted) return now;
   // A server that returns lacks a command until it reports otherwise. If it leaves again first, nothing is known.
   if (before === "missing") return now ?? (member.reachable ? before : undefined);
   // The last report of an absent server can be older than its last acknowledgment.
