@@ -34,19 +34,21 @@ export function describePartition(partition: Partition, state: State): { title: 
     const stuck = `${namesOf(minority)} cannot reach a majority to commit anything${fateOfOldLeader(minority, state)}.`;
     return { title: "Only a majority goes on", text: `${newsOfMajority(majority, state)} ${stuck}`.trim() };
   }
-  const without = minority.length > 0 ? ` without ${namesOf(minority)}` : "",
-    working = majority.some(isLeader) ? `The leader still reaches a majority${without}.` : "";
-  const text = majority.length > 0 ? working : "This tab's side has no majority, so it cannot commit anything.";
-  return { title: "Heal the partition", text };
+  const title = "Heal the partition",
+    leader = majority.find(isLeader);
+  // A tab that is cut off misses changes of the voters, so it cannot count them on another side.
+  if (majority.length === 0 || leader?.blocked)
+    return { title, text: "This tab's side has no majority, so it cannot commit anything." };
+  const without = minority.length > 0 ? ` without ${namesOf(minority)}` : "";
+  return { title, text: leader ? `The leader still reaches a majority${without}.` : "" };
 }
 
 function newsOfMajority(majority: readonly Member[], state: State): string {
   const leader = majority.find(isLeader);
-  // A tab that is cut off misses changes of the voters. So only a leader proves to it that a side has a majority.
-  if (state.quorum.alive < state.quorum.needed) {
-    const isOnOtherSide = leader?.blocked;
-    return isOnOtherSide ? `The other side has a majority, so it has elected ${leader.name} and goes on.` : "";
-  }
+  if (leader?.blocked) return `A majority on the other side has elected ${leader.name}.`;
+  // A tab that is cut off, or has missed a term, may not know who the voters are.
+  const hasMissedTerm = majority.some(({ term }) => term > state.term);
+  if (state.quorum.alive < state.quorum.needed || hasMissedTerm) return "";
   const who = majority.length > 2 ? shareOfVoters(majority.length, state) : namesOf(majority),
     outcome = leader ? `they have elected ${leader.name} and go on` : "they will elect a new leader";
   return `${who} are a majority, so ${outcome}.`;

@@ -173,3 +173,12 @@ test("the tour says that the old leader has stepped down only when it has", () =
 test("a server that is closed behind a partition does not count for its side", () => {
   assert.doesNotMatch(stepAt("cut", { leader: "", cut: "A", closed: "C" }).text, /will elect|are a majority/);
 });
+
+test("a tab that may have missed a change of the voters counts no majority", () => {
+  assert.match(stepAt("failover", { writes: 2, cut: "A" }).text, /^This tab's side has no majority/);
+  assert.match(stepAt("cut", { leader: "C", previous: "A", cut: "A" }).text, /^A majority on the other side has el/);
+  const scene = sceneOf({ leader: "", cut: "B" });
+  assert.match(followTour(scene)!.text, /will elect/);
+  scene.state.members[2]!.term = 9;
+  assert.doesNotMatch(followTour(scene)!.text, /will elect/);
+});

@@ -79,7 +79,7 @@ function tourClaims(truth: Truth, ring: Screen["ring"]): Claims {
     "This tab's side has no majority": () => !winners.includes(self),
     "NAMES are a majority": ({ servers }) => truth.isMajority(servers) && servers.every((id) => winners.includes(id)),
     "(they have|it has) elected NAME": ({ servers }) => servers[0] === leader,
-    "The other side has a majority": () => leader !== undefined && !winners.includes(self),
+    "on the other side has elected NAME": ({ servers: [id] }) => truth.leads(id!) && !truth.sideOf(self).includes(id!),
     "they will elect": () => leader === undefined,
     "NAMES cannot reach a majority": ({ servers }) => servers.every((id) => losers.includes(id)),
     "the old leader will step down": () => teaching.checkQuorum && losers.some((id) => truth.leads(id)),
