@@ -49,14 +49,17 @@ export class Reasons {
   /** Says why a server campaigned first, if no connection has closed. */
   firstToTimeOut(request: ElectionEvent): string {
     const { self } = this.summary,
-      oldLeader = oldLeaderOf(this.#events, self);
+      oldLeader = oldLeaderOf(this.#events, self) ?? self,
+      first = requesterOf(request, self);
+    // A leader can get the first request before it has stepped down.
+    const ofOldLeader = first === self ? "no longer leads" : "hears from no leader";
     const silence =
-      oldLeader === undefined || oldLeader === self
-        ? `${this.name(self)} no longer leads.`
+      oldLeader === self
+        ? `${this.name(first)} ${ofOldLeader}.`
         : `${this.name(self)} hears no more from ${this.name(oldLeader)}.`;
     return (
       `${silence} Each server waits for a random election timeout, and of those that this tab reaches, ` +
-      `${this.name(requesterOf(request, self))}'s expires first.`
+      `${this.name(first)}'s expires first.`
     );
   }
 

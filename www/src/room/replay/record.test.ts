@@ -86,6 +86,11 @@ test("a voter's replay of a clean election has each message as a step", () => {
   assert.match(source, /Messages between other servers are missing/);
 });
 
+test("a leader that gets a request for votes is not said to have stepped down before", () => {
+  const { lines } = replay("Bear", ["0 sent Fox AppendEntries 2", ...campaign(400)], { absent: [] });
+  assert.match(lines[1]!, /^400 Owl hears from no leader/);
+});
+
 test("the replay says why a server campaigned first", () => {
   const second = (self: string, events: string[], options?: Options) =>
     replay(self, [heartbeat, ...events], options).lines[1]!;
