@@ -70,7 +70,8 @@ func newRoomTruth(clock node.Clock) *roomTruth {
 // server returns the record of a server. The caller holds mu.
 func (r *roomTruth) server(id raft.ID) *serverTruth {
 	if r.servers[id] == nil {
-		r.servers[id] = &serverTruth{Name: view.Name(id), Roles: []roleTruth{}, Votes: map[uint64]raft.ID{},
+		joining := roleTruth{AtMs: r.clock.Now().Milliseconds(), Role: "joining"}
+		r.servers[id] = &serverTruth{Name: view.Name(id), Roles: []roleTruth{joining}, Votes: map[uint64]raft.ID{},
 			Writes: map[uint64]writeTruth{}, TaughtAt: []int64{}}
 	}
 	return r.servers[id]

@@ -45,7 +45,7 @@ export class Truth {
     return this.recorded.servers[id]?.name ?? id;
   }
 
-  /** Returns the roles that a server had between two times. Before its first role it is "stopped". */
+  /** Returns the roles that a server had between two times. Before its first tab it is "stopped". */
   rolesDuring(id: string, from: number, to: number): Standing[] {
     const all = [{ atMs: -Infinity, role: "stopped", term: 0 }, ...(this.recorded.servers[id]?.roles ?? [])];
     return all.filter(({ atMs }, i) => atMs <= to && (all[i + 1]?.atMs ?? Infinity) >= from);
@@ -122,8 +122,11 @@ export class Truth {
     return newestFirst.find((id) => isMajority(this.sideOf(id), this.recorded.places[id]!.voters));
   }
 
+  /** The voters according to the leader, or else to the server that knows of the most commits. */
   get voters(): string[] {
-    return this.recorded.places[this.leader ?? this.self]?.voters ?? [];
+    const { places, servers } = this.recorded,
+      [newest] = Object.keys(places).sort((a, b) => (servers[b]?.commitIndex ?? 0) - (servers[a]?.commitIndex ?? 0));
+    return places[this.leader ?? newest!]?.voters ?? [];
   }
 
   isMajority(ids: readonly string[]): boolean {
