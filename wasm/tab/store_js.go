@@ -55,7 +55,7 @@ func (p *Page) invitedTo(d *disk.Disk) (room client.Room, known disk.Room, err e
 		return room, known, err
 	}
 	record := disk.Room{ID: room.ID()}
-	if !p.Continues && !p.Hidden { // in a hidden page, a timer has reloaded or joined
+	if !p.Continues && !p.Hidden { // nobody may have asked for a hidden page, as when a timer has reloaded it
 		record.Used = disk.Now()
 	}
 	known, err = d.PutRoom(record)
