@@ -25,7 +25,7 @@ func subcommand(name string) func(t *testing.T, args ...string) (status int, std
 	}
 }
 
-var lab, simCommand = subcommand("lab"), subcommand("sim")
+var lab = subcommand("lab")
 
 // A student creates a module, adds a Raft, runs its tests, and then introduces a bug.
 func TestLabNewAndRun(t *testing.T) {

@@ -5,9 +5,16 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"tabraft/raft/testkit/must"
 )
+
+// simCommand runs the command in virtual time, so that it reports no progress, however slow the computer is.
+func simCommand(t *testing.T, args ...string) (status int, stdout, stderr string) {
+	synctest.Test(t, func(t *testing.T) { status, stdout, stderr = subcommand("sim")(t, args...) })
+	return status, stdout, stderr
+}
 
 func TestSimRunsSeeds(t *testing.T) {
 	status, out, errs := simCommand(t, "-seeds", "5", "-steps", "500", "-first", "3")
