@@ -334,6 +334,7 @@ test("a gap is unchecked, and not wrong, if other code crashes during its cases"
   for (const line of ["election.go:40", "leader.go:5"]) {
     const gaps = await crashAt(line);
     assert.deepEqual([gaps.isUnchecked(gaps.steps()[0]!), gaps.wrong], [true, undefined], line);
+    assert.match(gaps.whyUnchecked(gaps.steps()[0]!), /^Code outside this gap ends your program with “panic/);
   }
 });
 

@@ -19,13 +19,6 @@ function caseRow(row: Case): HTMLElement {
   );
 }
 
-function whyUnchecked(ofService: boolean): string {
-  const needs = ofService
-    ? "They need the given names in the service, and run it on the lab's Raft, which lacks any methods that you added."
-    : "They need the given names of the functions and variables.";
-  return `${needs} Without them, a new answer is ticked only when all tests of its part pass.`;
-}
-
 export function gapCases({ gaps, files, runs }: Model): HTMLElement {
   const title = h("h2", { tabindex: -1 }),
     why = h("p", { class: "why" }),
@@ -58,7 +51,7 @@ export function gapCases({ gaps, files, runs }: Model): HTMLElement {
     else if (gaps.isUnchecked(step)) say(title, `Gap ${step.number} is unchecked: its cases cannot run on your code.`);
     else if (step.done) say(title, `✓ Gap ${step.number} passes all ${all.length} cases.`);
     else say(title, `Gap ${step.number} must get these ${all.length} cases right`);
-    say(why, gaps.isUnchecked(step) ? whyUnchecked(gaps.folderOf(step) !== "") : (wrong?.why ?? ""));
+    say(why, gaps.isUnchecked(step) ? gaps.whyUnchecked(step) : (wrong?.why ?? ""));
     say(question, gaps.helpOf(step.number)!.question || "Question");
     yours.hidden = !all.some(({ right, previous }) => right !== undefined || previous);
     say(yours, all.some(({ previous }) => previous) ? "Your last run" : "Your code");

@@ -5,7 +5,7 @@ import type { Builds } from "../compile/builds";
 import type { Files } from "../editor/files";
 import type { SourceFile } from "../editor/source";
 import type { Code } from "../../pictures/recording";
-import type { GapAnswers, Program } from "../run/program";
+import type { Crash, GapAnswers, Program } from "../run/program";
 import type { BrokenRule, Runs } from "../run/runs";
 import type { TestRuns } from "../run/test-runs";
 import { findGaps, type Gap, GapList } from "./gap-list";
@@ -55,8 +55,11 @@ export class Gaps {
   #accepted: Record<number, string> = {};
   /** The answers of the last build to each gap's cases, with the gap's code in that build. */
   #answers: ReadonlyMap<number, Answers & { text: string }> = new Map();
-  /** Gaps whose cases cannot run, because the code lacks something that they need, or needs the student's own Raft. */
-  #untestable: ReadonlySet<number> = new Set();
+  /**
+   * Gaps whose cases cannot run, because the code lacks something that they need, or needs the student's own Raft, or
+   * because of the given crash in other code.
+   */
+  #untestable: ReadonlyMap<number, Crash | undefined> = new Map();
   /** The number of runs and of requested hints at each gap. */
   #runCounts = new Map<number, number>();
   #hintCounts = new Map<number, number>();
@@ -204,7 +207,7 @@ export class Gaps {
     this.#checking = new AbortController();
     const { signal } = this.#checking;
     if (gaps.length === 0) {
-      [this.#answers, this.#untestable] = [new Map(), new Set()];
+      [this.#answers, this.#untestable] = [new Map(), new Map()];
       return;
     }
     const answers = await this.#runCases(gaps, program, builds, signal).catch(() => undefined);
@@ -215,7 +218,8 @@ export class Gaps {
         return found ? [[number, { ...found, text }]] : [];
       }),
     );
-    this.#untestable = new Set(gaps.map(({ number }) => number).filter((number) => !this.#answers.has(number)));
+    const unanswered = gaps.map(({ number }) => number).filter((number) => !this.#answers.has(number));
+    this.#untestable = new Map(unanswered.map((number) => [number, answers.find(({ gap }) => gap === number)?.crash]));
     const wrong = list.gaps.filter((gap) => this.#failingCase(gap));
     for (const gap of gaps) {
       const row = this.#failingCase(gap);
@@ -239,7 +243,7 @@ export class Gaps {
     program: Pick<Program, "rows">,
     builds: Pick<Builds, "onReference">,
     signal: AbortSignal,
-  ): Promise<Answers[]> {
+  ): Promise<GapAnswers[]> {
     const own = await program.rows(gaps, signal),
       raft = this.stepsIn(""),
       isRaftSolved = raft.length > 0 && raft.every(({ done }) => done);
@@ -252,13 +256,12 @@ export class Gaps {
     const onReference = ofService.some(needsReference)
       ? await builds.onReference((other) => other.rows(ofService, signal))
       : [];
-    // Other code runs during a gap's cases too, such as the ticker. If that crashes, the gap stays unchecked.
-    const crashedElsewhere = ({ gap, crash }: GapAnswers) =>
-      crash?.calls.every((call) => this.#list.at(call)?.number !== gap);
-    const answers = [...(onReference ?? []), ...own].filter((answer) => !crashedElsewhere(answer));
-    return answers.map(({ gap, rows, crash }) => {
-      const crashed = () => ({ you: "crashes", why: `These cases end your program with “${crash?.message}”.` });
-      return { gap, rows: crash ? this.helpOf(gap)!.rows.map(crashed) : rows };
+    return [...(onReference ?? []), ...own].map(({ gap, rows, crash }) => {
+      if (!crash) return { gap, rows };
+      // Other code runs during a gap's cases too, such as the ticker. If that crashes, the gap stays unchecked.
+      if (crash.calls.every((call) => this.#list.at(call)?.number !== gap)) return { gap, rows: [], crash };
+      const crashed = { you: "crashes", why: `These cases end your program with “${crash.message}”.` };
+      return { gap, rows: this.helpOf(gap)!.rows.map(() => crashed) };
     });
   }
 
@@ -287,6 +290,16 @@ export class Gaps {
   /** Reports whether the cases of a gap could not run in the last build. */
   isUnchecked({ number }: Gap): boolean {
     return this.#untestable.has(number);
+  }
+
+  /** Says why a gap is unchecked, and what to do. */
+  whyUnchecked(gap: Gap): string {
+    const crash = this.#untestable.get(gap.number);
+    if (crash) return `Code outside this gap ends your program with “${crash.message}”. Run a test to see where.`;
+    const needs = this.folderOf(gap)
+      ? "They need the given names in the service, and run it on the lab's Raft, which lacks methods that you added."
+      : "They need the given names of the functions and variables.";
+    return `${needs} Without them, a new answer is ticked only when all tests of its part pass.`;
   }
 
   /** Returns the cases of a gap, with the answers of the student's code if it has run. */
