@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -26,8 +27,8 @@ const (
 	outliers = 3
 	// leastBusyCalls is the smallest divisor for the mean of a busy period, because its first calls say little.
 	leastBusyCalls = 8
-	// each is the median of keptPairs pairs of batches. The two of a pair are at most pairDistance calls apart.
-	keptPairs    = 9
+	// each covers keptPairs pairs of batches. The two of a pair are at most pairDistance calls apart.
+	keptPairs    = 20
 	pairDistance = 12
 
 	// The commands of a small batch take batchTime, or overheadFactor times the overhead if that is more. A large batch
@@ -44,6 +45,11 @@ type applyCall struct {
 	commands int
 	took     time.Duration
 }
+
+func (a applyCall) plus(b applyCall) applyCall {
+	return applyCall{a.commands + b.commands, a.took + b.took}
+}
+func (a applyCall) perCommand() time.Duration { return a.took / time.Duration(a.commands) }
 
 // costModel says how long a call takes.
 type costModel struct{ overhead, each time.Duration }
@@ -63,7 +69,7 @@ type applyCost struct {
 	calls     int  // the number of calls so far
 	recent    [recentCalls]applyCall
 	largest   int
-	pairs     []time.Duration // the cost per command that each of the latest pairs shows
+	pairs     []applyCall // for each of the latest pairs, what the large batch had and took more than the small one
 	// busy covers the calls since the worker was last idle. It reveals slow commands that are too rare for recent.
 	busy struct {
 		calls        int
@@ -82,15 +88,14 @@ func (c *applyCost) note(call applyCall) {
 	c.calls++
 	c.largest, c.isStale = max(c.largest, call.commands), true
 	c.busy.calls++
-	c.busy.sum.commands += call.commands
-	c.busy.sum.took += call.took
+	c.busy.sum = c.busy.sum.plus(call)
 	if call.took > c.busy.longest.took {
 		c.busy.longest = call
 	}
 }
 
-// notePair compares a batch with the latest one of a very different size, and records the cost per command that they
-// show. A difference that is not clear is taken for jitter, unless the model has expected a clear one.
+// notePair compares a batch with the latest one of a very different size, and records their difference. One that is
+// not clear is taken for jitter, unless the model has expected a clear one.
 func (c *applyCost) notePair(call applyCall) {
 	for age := range min(c.calls, pairDistance) {
 		small, large := c.latest(age), call
@@ -103,8 +108,8 @@ func (c *applyCost) notePair(call applyCall) {
 		}
 		m := c.estimate()
 		if isClearlyLonger(large.took, small.took) || isClearlyLonger(m.of(large.commands), m.of(small.commands)) {
-			each := max(0, large.took-small.took) / time.Duration(large.commands-small.commands)
-			c.pairs = append(c.pairs[max(0, len(c.pairs)+1-keptPairs):], each)
+			difference := applyCall{large.commands - small.commands, max(0, large.took-small.took)}
+			c.pairs = append(c.pairs[max(0, len(c.pairs)+1-keptPairs):], difference)
 		}
 		return
 	}
@@ -129,12 +134,10 @@ func (c *applyCost) estimate() costModel {
 func (c *applyCost) compute() (m costModel) {
 	count, total := 0, applyCall{}
 	for ; count < min(c.calls, recentCalls) && (count < leastCalls || total.took < recentTime); count++ {
-		total.commands += c.latest(count).commands
-		total.took += c.latest(count).took
+		total = total.plus(c.latest(count))
 	}
 	if len(c.pairs) > 0 {
-		median := slices.Sorted(slices.Values(c.pairs))[(len(c.pairs)-1)/2]
-		m.each = min(median, total.took/time.Duration(total.commands))
+		m.each = min(sumWithoutCostliest(c.pairs).perCommand(), total.perCommand())
 	}
 	rest := func(call applyCall) time.Duration { return call.took - m.each*time.Duration(call.commands) }
 	var rests [recentCalls]time.Duration
@@ -144,6 +147,16 @@ func (c *applyCost) compute() (m costModel) {
 	busy := (rest(c.busy.sum) - rest(c.busy.longest)) / time.Duration(max(c.busy.calls-1, leastBusyCalls))
 	m.overhead = max(0, meanWithoutOutliers(rests[:count]), busy)
 	return m
+}
+
+// sumWithoutCostliest adds up pairs, but not one that a pause may have spoiled. A median would miss rare costly
+// commands, which would then count as overhead and make the batches grow.
+func sumWithoutCostliest(pairs []applyCall) (sum applyCall) {
+	byCost := func(a, b applyCall) int { return cmp.Compare(a.perCommand(), b.perCommand()) }
+	for _, pair := range slices.SortedFunc(slices.Values(pairs), byCost)[:max(1, len(pairs)-1)] {
+		sum = sum.plus(pair)
+	}
+	return sum
 }
 
 // meanWithoutOutliers returns a mean in which no duration counts for more than twice the longest that is no outlier.

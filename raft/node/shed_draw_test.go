@@ -74,7 +74,19 @@ func (p loadPhase) String() string {
 
 type loadScenario struct {
 	jitter float64 // the share by which a call may be shorter or longer
-	phases []loadPhase
+	// If isUneven, one command in twenty has nine tenths of the cost of all.
+	isUneven bool
+	phases   []loadPhase
+}
+
+func (s loadScenario) drawCommand(r *rand.Rand) string {
+	switch {
+	case !s.isUneven:
+		return "x"
+	case r.IntN(20) == 0:
+		return "costly"
+	}
+	return "cheap"
 }
 
 type loadDrawer struct{ *rand.Rand }

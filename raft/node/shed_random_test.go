@@ -72,6 +72,27 @@ func TestRandomLoads(t *testing.T) {
 	}
 }
 
+// With uneven costs, the work in a queue of a given length varies so much that some commands must be late.
+func TestOverloadWithRareCostlyCommands(t *testing.T) {
+	tier.Once(t)
+	machine := speed{onDisk: true, overhead: 40 * time.Millisecond, each: 8500 * time.Microsecond}
+	overload := loadPhase{kind: overLoad, speed: machine, duration: 30 * time.Second, deadline: 2 * time.Second,
+		rate: 300, servers: []int{0}}
+	scenario := loadScenario{isUneven: true, phases: []loadPhase{overload}}
+	var succeeded, late float64
+	const runs = 6
+	for seed := range uint64(runs) {
+		withWorkers(t, func(t *testing.T, c *workerCluster) {
+			attempts := runLoad(c, scenario, seed)[0]
+			r := overloadResults(overload, attempts[len(attempts)/3:])
+			succeeded, late = succeeded+r.goodput/runs, late+r.late/runs
+		})
+	}
+	if succeeded < 0.6 || late > 0.25 {
+		t.Errorf("%.0f %% of the capacity succeed, and %.0f %% time out", 100*succeeded, 100*late)
+	}
+}
+
 // drawnMachine is a state machine that only takes time.
 type drawnMachine struct {
 	speed  *atomic.Pointer[speed]
@@ -80,14 +101,21 @@ type drawnMachine struct {
 	pause  atomic.Int64 // added to the next call
 }
 
-func (m *drawnMachine) work(commands int) {
-	usual := float64(m.speed.Load().batch(float64(commands)))
+// drawnCosts has the cost of some commands, as a multiple of the mean cost.
+var drawnCosts = map[string]float64{"cheap": 0.1 / 0.95, "costly": 0.9 / 0.05}
+
+func (m *drawnMachine) work(commands ...Command) {
+	cost := 0.0
+	for _, c := range commands {
+		cost += cmp.Or(drawnCosts[string(c.Data)], 1)
+	}
+	usual := float64(m.speed.Load().batch(cost))
 	time.Sleep(time.Duration(usual*(1+m.jitter*(2*m.random.Float64()-1))) + time.Duration(m.pause.Swap(0)))
 }
 
-func (m *drawnMachine) Apply(uint64, []byte) []byte { m.work(1); return nil }
-func (m *drawnMachine) Snapshot() []byte            { return nil }
-func (m *drawnMachine) Restore([]byte) error        { return nil }
+func (m *drawnMachine) Apply(_ uint64, data []byte) []byte { m.work(Command{Data: data}); return nil }
+func (m *drawnMachine) Snapshot() []byte                   { return nil }
+func (m *drawnMachine) Restore([]byte) error               { return nil }
 
 type drawnDatabase struct{ *drawnMachine }
 
@@ -95,7 +123,7 @@ func (drawnDatabase) Checkpoint() ([]byte, error) { return nil, nil }
 func (drawnDatabase) Reset() error                { return nil }
 
 func (m drawnDatabase) ApplyBatch(commands []Command, _ []byte) ([][]byte, error) {
-	m.work(len(commands))
+	m.work(commands...)
 	return make([][]byte, len(commands)), nil
 }
 
@@ -134,10 +162,11 @@ func runLoad(c *workerCluster, s loadScenario, seed uint64) (attempts [][]*attem
 		for p.kind != noLoad && time.Now().Before(end) {
 			a, n := &attempt{at: time.Since(start)}, c.servers[raft.ID(1+p.servers[len(own)%len(p.servers)])].Node
 			own = append(own, a)
+			command := s.drawCommand(gaps)
 			all.Go(func() {
 				ctx, cancel := context.WithTimeout(c.t.Context(), p.deadline)
 				defer cancel()
-				_, err := n.Propose(ctx, []byte("x"))
+				_, err := n.Propose(ctx, []byte(command))
 				a.refused = errors.Is(err, ErrOverloaded)
 				a.late = err != nil && !a.refused
 			})
