@@ -28,7 +28,7 @@ const (
 	// leastBusyCalls is the smallest divisor for the mean of a busy period, because its first calls say little.
 	leastBusyCalls = 8
 	// each covers keptPairs pairs of batches. The two of a pair are at most pairDistance calls apart.
-	keptPairs    = 20
+	keptPairs    = 16
 	pairDistance = 12
 
 	// The commands of a small batch take batchTime, or overheadFactor times the overhead if that is more. A large batch
@@ -94,14 +94,11 @@ func (c *applyCost) note(call applyCall) {
 	}
 }
 
-// notePair compares a batch with the latest one of a very different size, and records their difference. One that is
-// not clear is taken for jitter, unless the model has expected a clear one.
-func (c *applyCost) notePair(call applyCall) {
+// notePair compares a batch with the latest one that was much smaller, so that a pause inflates at most one pair. A
+// difference that is not clear is taken for jitter, unless the model has expected a clear one.
+func (c *applyCost) notePair(large applyCall) {
 	for age := range min(c.calls, pairDistance) {
-		small, large := c.latest(age), call
-		if small.commands > large.commands {
-			small, large = large, small
-		}
+		small := c.latest(age)
 		wasDisturbed := isClearlyLonger(small.took, large.took) // by a pause, or by a change of speed
 		if large.commands < 2*(small.commands+1) || wasDisturbed {
 			continue

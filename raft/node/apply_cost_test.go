@@ -39,3 +39,12 @@ func TestPauseDoesNotMakeCommandsLookFree(t *testing.T) {
 		}
 	}
 }
+
+func TestPauseDoesNotMakeCommandsLookCostly(t *testing.T) {
+	c, m := &applyCost{inBatches: true}, costModel{250 * time.Millisecond, 0}
+	c.note(applyCall{1, m.of(1)})
+	c.note(applyCall{4, 2 * time.Second})
+	if largest := c.underBacklog(m, pairDistance); largest < maxBatch {
+		t.Errorf("the largest batch has %d commands, because the estimate of %v is %v", largest, m, c.estimate())
+	}
+}
