@@ -76,6 +76,7 @@ func (inc *incarnation) traceConnection(id raft.ID, isOpen bool) {
 		delete(t.connected, id)
 	}
 	t.add(e)
+	t.window = 0 // the last record cannot show this change, so it must not show later messages
 }
 
 func (t *electionTrace) eventOf(m *raft.Message, received bool) view.ElectionEvent {

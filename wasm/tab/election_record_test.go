@@ -151,6 +151,19 @@ func TestRecordKnowsWhoWasConnected(t *testing.T) {
 	})
 }
 
+func TestRecordEndsWhenAConnectionChangesAfterTheElection(t *testing.T) {
+	virtualWorld(t, func(t *testing.T, w *world) {
+		w.recordsElections = true
+		_, winner, voter := electAfter(w, func(old *testServer) { old.Leave() })
+		inc, _ := winner.current()
+		term := winner.State().Term + 1
+		inc.trace.addMessage(&raft.Message{Type: raft.AppendEntries, To: voter.id, Term: term}, false)
+		inc.traceConnection(voter.id+1, false)
+		inc.trace.addMessage(&raft.Message{Type: raft.AppendEntriesReply, From: voter.id, Term: term}, true)
+		wantRecord(t, winner, `sent AppendEntries, $`, voter)
+	})
+}
+
 func TestServerOfAnApplicationRecordsNoElection(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		servers := w.tabs(3, "broadcast")
