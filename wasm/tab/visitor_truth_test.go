@@ -49,16 +49,19 @@ type writeTruth struct {
 
 // serverPlace describes a server that has a tab.
 type serverPlace struct {
-	Tab     int       `json:"tab"`
-	IsExtra bool      `json:"isExtra"`
-	Runs    bool      `json:"runs"`   // false if it has crashed
-	Voters  []raft.ID `json:"voters"` // in its own configuration
+	Tab     int  `json:"tab"`
+	IsExtra bool `json:"isExtra"`
+	Runs    bool `json:"runs"` // false if it has crashed
+	// Voters and Outgoing are those of its own configuration. Outgoing is empty unless that is a joint one.
+	Voters   []raft.ID `json:"voters"`
+	Outgoing []raft.ID `json:"outgoing"`
 }
 
 func placeOf(s *testServer, tab int, isExtra bool) serverPlace {
-	place := serverPlace{Tab: tab, IsExtra: isExtra, Runs: s.Err() == nil, Voters: []raft.ID{}}
+	place := serverPlace{Tab: tab, IsExtra: isExtra, Runs: s.Err() == nil, Voters: []raft.ID{}, Outgoing: []raft.ID{}}
 	if inc, _ := s.current(); inc != nil {
-		place.Voters = append(place.Voters, inc.node.Status().Configuration.Voters...)
+		conf := inc.node.Status().Configuration
+		place.Voters, place.Outgoing = append(place.Voters, conf.Voters...), append(place.Outgoing, conf.Outgoing...)
 	}
 	return place
 }

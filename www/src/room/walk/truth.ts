@@ -6,8 +6,14 @@ export interface Recorded {
   now: number;
   servers: Record<string, RecordedServer>;
   /** Where each server runs, or has crashed. A closed server has no place. */
-  places: Record<string, { tab: number; isExtra: boolean; runs: boolean; voters: string[] }>;
+  places: Record<string, { tab: number; isExtra: boolean; runs: boolean } & Configuration>;
   teaching: Teaching;
+}
+
+interface Configuration {
+  voters: string[];
+  /** The former voters, during a joint configuration. */
+  outgoing: string[];
 }
 
 interface RecordedServer {
@@ -119,18 +125,22 @@ export class Truth {
   get leader(): string | undefined {
     const leaders = this.ids.filter((id) => this.leads(id)),
       newestFirst = leaders.sort((a, b) => this.standing(b).term - this.standing(a).term);
-    return newestFirst.find((id) => isMajority(this.sideOf(id), this.recorded.places[id]!.voters));
+    return newestFirst.find((id) => isMajority(this.sideOf(id), this.recorded.places[id]!));
   }
 
-  /** The voters according to the leader, or else to the server that knows of the most commits. */
-  get voters(): string[] {
+  /** The configuration of the leader, or else of the server that knows of the most commits. */
+  get #configuration(): Configuration {
     const { places, servers } = this.recorded,
       [newest] = Object.keys(places).sort((a, b) => (servers[b]?.commitIndex ?? 0) - (servers[a]?.commitIndex ?? 0));
-    return places[this.leader ?? newest!]?.voters ?? [];
+    return places[this.leader ?? newest!] ?? { voters: [], outgoing: [] };
+  }
+
+  get voters(): string[] {
+    return this.#configuration.voters;
   }
 
   isMajority(ids: readonly string[]): boolean {
-    return isMajority(ids, this.voters);
+    return isMajority(ids, this.#configuration);
   }
 
   /** Returns the servers that keep running if the tab of the given server is closed. */
@@ -162,6 +172,7 @@ export class Truth {
   }
 }
 
-function isMajority(ids: readonly string[], voters: readonly string[]): boolean {
-  return 2 * voters.filter((voter) => ids.includes(voter)).length > voters.length;
+function isMajority(ids: readonly string[], { voters, outgoing }: Configuration): boolean {
+  const isMajorityOf = (all: string[]) => 2 * all.filter((voter) => ids.includes(voter)).length > all.length;
+  return isMajorityOf(voters) && (outgoing.length === 0 || isMajorityOf(outgoing));
 }
