@@ -330,6 +330,22 @@ test("a crash in one gap's cases fails that gap, and the later gaps are still ch
   assert.match(gaps.cases(first!)[0]!.why!, /panic: impossible/);
 });
 
+test("a gap is not blamed for a case that panics in a later gap", async () => {
+  const rows = [{ you: "panics", code: { file: "leader.go", line: 5 } }],
+    answers = [1, 2].map((gap) => ({ gap, rows }));
+  const { model } = setUp(
+    (request) => (request.rows ? answers : { verdict: "passed" }),
+    undefined,
+    help.map((ofGap) => ({ ...ofGap, needs: [2] })),
+  );
+  model.files.write("election.go", given[0]!.text.replace("false", "yes"));
+  model.files.write("leader.go", given[1]!.text.replace("commit()", "commit(yes)"));
+  await model.builds.build();
+  await settle();
+  const { gaps } = model;
+  assert.deepEqual([gaps.wrong?.number, gaps.wrongPrerequisite(gaps.steps()[0]!)?.number], [2, 2]);
+});
+
 test("a gap is unchecked, and not wrong, if other code crashes during its cases", async () => {
   for (const line of ["election.go:40", "leader.go:5"]) {
     const gaps = await crashAt(line);

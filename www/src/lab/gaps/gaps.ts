@@ -320,11 +320,15 @@ export class Gaps {
 
   /**
    * Returns an unsolved gap that fails its own cases, and on which the cases of this gap depend. Unless this gap is
-   * solved, only an earlier one counts, because two gaps can depend on each other.
+   * solved, or its case crashes in the other one, only an earlier one counts, because two gaps can depend on each
+   * other.
    */
   wrongPrerequisite(gap: Gap): Gap | undefined {
-    const needs = this.helpOf(gap.number)?.needs ?? [];
-    const counts = (other: Gap) => !this.#isSolved(other) && (other.number < gap.number || this.#isSolved(gap));
+    const needs = this.helpOf(gap.number)?.needs ?? [],
+      code = this.#failingCase(gap)?.code,
+      crashedIn = code && this.#list.at(code)?.number;
+    const comesFirst = ({ number }: Gap) => number < gap.number || number === crashedIn || this.#isSolved(gap),
+      counts = (other: Gap) => !this.#isSolved(other) && comesFirst(other);
     return this.#list.gaps.find((other) => needs.includes(other.number) && counts(other) && this.#failingCase(other));
   }
 
@@ -334,9 +338,10 @@ export class Gaps {
     return gaps.filter((gap) => !this.#isSolved(gap));
   }
 
-  /** The first gap that fails one of its cases, if any. */
+  /** The first gap that fails one of its cases, or the gap that makes it fail. */
   get wrong(): Gap | undefined {
-    return this.#unsolved.find((gap) => this.#failingCase(gap));
+    const first = this.#unsolved.find((gap) => this.#failingCase(gap));
+    return first && (this.wrongPrerequisite(first) ?? first);
   }
 
   /** The first case of an unsolved gap that failed in the last run, even if the gap has been edited since. */
