@@ -14,7 +14,7 @@ import (
 func basicAgree(l *lab) {
 	for index := 1; index <= 3; index++ {
 		if n, _ := l.applied(index); n > 0 {
-			l.Failf(rules.BadState, "%d of %d servers applied index %d before any command was given to Start",
+			l.Failf(rules.BadState, "%d of %d servers applied index %d before the test submitted a command for it",
 				n, l.n, index)
 		}
 		if got := l.agree(index*100, l.n, false); got != index {
