@@ -33,7 +33,7 @@ func (p *Package) Blame(ctx context.Context, program string, failed Result, o Op
 	if p.RaftBelow() == "" {
 		return nil, nil
 	}
-	alone := fmt.Sprintf(" `tabraft lab run %s` tests the Raft alone.", p.raftPath())
+	alone := howToTestAlone(p.raftPath())
 	if b := BlameFromReport(failed); b != nil {
 		if b.Fault == runner.Raft {
 			b.Text += alone
@@ -107,6 +107,14 @@ func BlameFromRuns(failure Result, textbooks []Result, failed, of int) *runner.B
 // RaftBelow returns the folder of the Raft below a service, or "" if there is none.
 func (p *Package) RaftBelow() string {
 	return submission.RaftBelow(os.DirFS(p.Root), p.folder(), p.module())
+}
+
+// howToTestAlone names the Raft's folder only if it exists, because an archive or the page's export has another layout.
+func howToTestAlone(folder string) string {
+	if _, err := os.Stat(folder); err != nil {
+		return " Give `tabraft lab run` the Raft's folder or file to test the Raft alone."
+	}
+	return fmt.Sprintf(" `tabraft lab run %s` tests the Raft alone.", folder)
 }
 
 // raftPath returns the path of the RaftBelow folder among the student's original files. It assumes that a temporary
