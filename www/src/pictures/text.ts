@@ -26,7 +26,13 @@ export function fit(texts: readonly string[], width: number, font: Element | str
   const fitting = texts.find(fits);
   if (fitting !== undefined) return fitting;
   const letters = [...text],
-    cut = () => `${letters.join("").trimEnd()}…`;
-  while (letters.length > 0 && !fits(cut())) letters.pop();
-  return letters.length > 0 ? cut() : "";
+    cut = (length: number) => `${letters.slice(0, length).join("").trimEnd()}…`;
+  // Measuring is slow and a text can be long, so this is a binary search.
+  let [longestFitting, tooLong] = [0, letters.length];
+  while (tooLong - longestFitting > 1) {
+    const middle = Math.floor((longestFitting + tooLong) / 2);
+    if (fits(cut(middle))) longestFitting = middle;
+    else tooLong = middle;
+  }
+  return longestFitting > 0 ? cut(longestFitting) : "";
 }
