@@ -149,3 +149,8 @@ test("a cas is worded as a condition, because a committed one may have changed n
   const tab = Object.assign(new Tab(), { log: ["cas color: red -> blue"] });
   assert.deepEqual(await tab.show({}), everywhere("if color is red: blue committed"));
 });
+
+test("a long key is shortened", async () => {
+  const tab = Object.assign(new Tab(), { log: [`put ${"k".repeat(1024)} = 1`] });
+  assert.deepEqual(await tab.show({}), everywhere(`${"k".repeat(40)}… = 1 committed`));
+});

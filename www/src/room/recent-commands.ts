@@ -9,6 +9,8 @@ const firstPart = 8,
   laterParts = 250;
 /** The search gives up after this many entries without enough commands. */
 const maxSearched = 2000;
+/** A longer key would fill the tour's card. An entry has at most this many letters of a value, too. */
+const maxLetters = 40;
 
 type WriteEntry = LogEntry & { write: LogWrite };
 
@@ -140,8 +142,10 @@ function textOf({ op, key, value, old }: Omit<LogWrite, "id">): string | undefin
   return op === "delete" ? `delete ${quoted(key)}` : undefined;
 }
 
-/** Quotes a text that is empty, has invisible parts, or could be confused with the words around it. */
-function quoted(text: string): string {
+/** Shortens a text, and quotes it if it is empty, has invisible parts, or could be confused with other words. */
+function quoted(whole: string): string {
+  const letters = [...whole],
+    text = letters.length > maxLetters ? `${letters.slice(0, maxLetters).join("")}…` : whole;
   const isPlain = text !== "" && text !== "nothing" && !/^ | $|["=:\p{C}]/u.test(text);
   return isPlain ? text : JSON.stringify(text).replace(/\p{C}/gu, "�");
 }
