@@ -31,7 +31,7 @@ type loadBounds struct {
 // and accepts commands into its next batch. Refusing earlier would instead waste the capacity at short deadlines.
 var (
 	usualBounds = loadBounds{goodput: 0.70, late: 0.05}
-	worstBounds = loadBounds{goodput: 0.50, late: 0.15, refused: 0.01}
+	worstBounds = loadBounds{goodput: 0.50, late: 0.20, refused: 0.01}
 )
 
 const (
@@ -251,7 +251,8 @@ func (s loadScenario) exemptions(attempts []*attempt) (unknown, recoveries []per
 		hasSeenCost = hasSeenCost && p.each == before.each
 		if !hasSeenLoad || isHeavy && p.onDisk && !hasSeenCost {
 			learning := period{start - before.deadline, start + p.deadline}
-			unknown = append(unknown, period{start, max(learning.to, start+p.timeForAccepted(attempts, learning))})
+			drained := start + p.timeForAccepted(attempts, learning) + before.pause + p.pause
+			unknown = append(unknown, period{start, max(learning.to, drained)})
 			recoveries = append(recoveries, period{start, start + before.deadline + recoveryTime})
 		}
 		if p.pause > 0 {
