@@ -40,7 +40,9 @@ export function describePartition(partition: Partition, state: State): { title: 
   if (majority.length === 0 || leader?.blocked)
     return { title, text: "This tab's side has no majority, so it cannot commit anything." };
   const without = minority.length > 0 ? ` without ${namesOf(minority)}` : "";
-  return { title, text: leader ? `The leader still reaches a majority${without}.` : "" };
+  // While the voters change, the leader needs a majority of the old ones as well. The state's quorum counts both.
+  const isWorking = leader !== undefined && state.quorum.alive >= state.quorum.needed;
+  return { title, text: isWorking ? `The leader still reaches a majority${without}.` : "" };
 }
 
 function newsOfMajority(majority: readonly Member[], state: State): string {

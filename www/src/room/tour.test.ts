@@ -182,3 +182,11 @@ test("a tab that may have missed a change of the voters counts no majority", () 
   scene.state.members[2]!.term = 9;
   assert.doesNotMatch(followTour(scene)!.text, /will elect/);
 });
+
+test("a leader that lacks one majority of a joint configuration is not said to reach a majority", () => {
+  begin("failover");
+  const scene = sceneOf({ writes: 2, cut: "C" });
+  assert.match(followTour(scene)!.text, /still reaches a majority/);
+  scene.state.quorum.alive = 1;
+  assert.doesNotMatch(followTour(scene)!.text, /still reaches a majority/);
+});
