@@ -23,6 +23,9 @@ test("links between groups are cut, and a new server belongs to the largest grou
 });
 
 test("servers can be cut off one after the other", () => {
-  assert.deepEqual(cutOff([], "a"), [["a"]]);
-  assert.deepEqual(cutOff([["a"], ["b", "c"]], "b"), [["b"], ["a"], ["c"]]);
+  const state = (groups: string[][], ids = "abc") =>
+    ({ teaching: { groups }, members: [...ids].map((id) => ({ id })) }) as State;
+  assert.deepEqual(cutOff(state([]), "a"), [["a"]]);
+  assert.deepEqual(cutOff(state([["a"], ["b", "c"]]), "b"), [["b"], ["a"], ["c"]]);
+  assert.deepEqual(cutOff(state([["a"], ["b", "c"]], "abcd"), "b"), [["b"], ["a"], ["c", "d"]], "d has joined since");
 });

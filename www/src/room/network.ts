@@ -5,9 +5,11 @@ import type { Member, State } from "../client/api";
 type Groups = readonly (readonly string[])[];
 const none: readonly string[] = [];
 
-/** Returns the groups after one more server is cut off from all others. */
-export function cutOff(groups: Groups, id: string): string[][] {
-  return [[id], ...groups.map((group) => group.filter((other) => other !== id))];
+/** Returns the groups after one more server is cut off from all others. Every other member stays on its side. */
+export function cutOff({ members, teaching: { groups } }: Pick<State, "members" | "teaching">, id: string): string[][] {
+  const ids = [...new Set([...groups.flat(), ...members.map((member) => member.id)])],
+    others = ids.filter((other) => other !== id);
+  return [[id], ...groups.map((group) => others.filter((other) => groupOf(groups, other) === group))];
 }
 
 /** Returns a server's side of a partition. A server that no group lists, such as a new one, is in the largest group. */

@@ -126,7 +126,7 @@ async function run(command: ServerCommand, began: number): Promise<string> {
       return "restarted from storage";
     case "cut": {
       const server = findServer(membersOf(state), command.server);
-      await api.partition(cutOff(state.teaching.groups, server.id));
+      await api.partition(cutOff(state, server.id));
       return `${server.name} is cut off from the others; heal ends the partition`;
     }
     case "heal":

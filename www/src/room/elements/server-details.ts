@@ -34,7 +34,7 @@ export class ServerDetails extends HTMLElement {
     "p",
     { class: "away" },
     "It has crashed, its tab is closed, or its computer sleeps. After a crash, press Restart in its tab. After " +
-      "closing, each new tab in its browser brings back the server that was closed last.",
+      "closing, each new tab in its browser brings back one of the closed servers.",
   );
   /** The IDs of the servers that have crashed in other tabs. */
   #crashed: string[] = [];
@@ -56,7 +56,7 @@ export class ServerDetails extends HTMLElement {
     { title: "Its election timeout expires, and it starts an election" },
   );
   #snapshot = button("Snapshot", () => this.#do(() => live.api?.snapshot()));
-  #cut = button("Cut off", () => this.#do(() => live.api?.partition(cutOff(live.state!.teaching.groups, this.#id))), {
+  #cut = button("Cut off", () => this.#do(() => live.api?.partition(cutOff(live.state!, this.#id))), {
     title: "Partition it from all other servers",
   });
   #restore = button("Restore…", () => document.querySelector<ForceCluster>("tabraft-anew")?.askRestore(), {

@@ -67,7 +67,6 @@ export class TourGuide extends HTMLElement {
   }
 
   #buttonFor(action: Action, state: State): [label: string, act: () => void] {
-    const { groups } = state.teaching;
     switch (action.kind) {
       case "open":
         return ["Open another tab", openAnotherTab];
@@ -76,7 +75,7 @@ export class TourGuide extends HTMLElement {
       case "enter":
         return [action.line, () => document.querySelector<CommandConsole>("tabraft-console")!.enter(action.line)];
       case "cut":
-        return [`Cut off ${action.member.name}`, () => void live.api?.partition(cutOff(groups, action.member.id))];
+        return [`Cut off ${action.member.name}`, () => void live.api?.partition(cutOff(state, action.member.id))];
       case "heal":
         return ["Heal the partition", () => void live.api?.partition([])];
       case "learn":

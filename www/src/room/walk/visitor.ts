@@ -95,7 +95,7 @@ export class Visitor {
       case "write":
         return void this.#write();
       case "cut":
-        return teach({ groups: cutOff(state.teaching.groups, choice === 0 ? id : other) });
+        return teach({ groups: cutOff(state, choice === 0 ? id : other) });
       case "split":
         return teach({ groups: [[...new Set([id, other])]] });
       case "heal":
@@ -144,7 +144,7 @@ export class Visitor {
         return promise((truth) => truth.committed(write) !== undefined);
       }
       case "cut":
-        request("teach", { tab, change: { groups: cutOff(state.teaching.groups, action.member.id) } });
+        request("teach", { tab, change: { groups: cutOff(state, action.member.id) } });
         return promiseOfPartition(({ leader }) => leader !== undefined && leader !== action.member.id);
       case "heal":
         request("teach", { tab, change: { groups: [] } });
