@@ -79,6 +79,8 @@ export function startBrowsers(): void {
   Object.assign(globalThis, {
     setTimeout: (run: () => void, delay = 0) => later(current, delay, run),
     clearTimeout: (task?: Task) => task && (task.run = undefined),
+    // Only a run's watchdog has an interval. A real one would outlive a page that closes, and keep Node running.
+    setInterval: () => undefined,
     location: { search: "" },
     BroadcastChannel: class {
       postMessage() {}
