@@ -16,7 +16,7 @@ var overloadMutants = []script{
 		{"only the latest calls count", applyCost, "(rests[:count]), busy)", "(rests[:count]), 0*busy)"},
 	}},
 	{"node.TestOverloadWithRareCostlyCommands", []patch{
-		{"only cheap pairs count", applyCost, "[:max(1, len(pairs)-1)]", "[:max(1, len(pairs)/2)]"},
+		{"only the median pair counts", applyCost, "[:max(1, len(pairs)-1)]", "[(len(pairs)-1)/2:][:1]"},
 	}},
 	{"node.TestOneLongApplyCausesNoRefusal", []patch{
 		{"the longest call counts", applyCost, "sum += min(d, limit)", "sum += d + 0*limit"},
