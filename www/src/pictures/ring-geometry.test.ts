@@ -99,3 +99,11 @@ test("the message paths in opposite directions run side by side", () => {
   assert.deepEqual(there, { from: { x: 10, y: 5 }, to: { x: 90, y: 5 } });
   assert.deepEqual(back, { from: { x: 90, y: -5 }, to: { x: 10, y: -5 } });
 });
+
+test("the timers of five servers do not touch in a phone's replay", () => {
+  const { spots, radius } = layOut(5, 344, 288, 16, 6);
+  for (const [i, spot] of spots.entries()) {
+    const next = spots[(i + 1) % spots.length]!;
+    assert.ok(Math.hypot(spot.x - next.x, spot.y - next.y) >= 2 * (radius + 8), `servers ${i} and ${i + 1}`);
+  }
+});

@@ -123,7 +123,8 @@ function layOutWith(
   const center = { x: width / 2, y: top + highest * ry + spare / 2 };
   const discs = spots.map((s) => ({ x: center.x + rx * s.cos, y: center.y + ry * s.sin, side: s.side }));
   const near = discs.map((disc, i) => Math.hypot(disc.x - discs[(i + 1) % n]!.x, disc.y - discs[(i + 1) % n]!.y));
-  const size = n === 1 ? radius : Math.min(radius, 0.45 * Math.min(...near));
+  // Up to seven servers leave space for their timers' arcs between the discs.
+  const size = n === 1 ? radius : Math.min(radius, (n <= 7 ? 0.38 : 0.45) * Math.min(...near));
   return { center, rx, ry, radius: size, spots: label(discs, size, width, height, em, Math.max(wanted, spareLines)) };
 }
 
