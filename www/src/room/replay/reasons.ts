@@ -51,16 +51,18 @@ export class Reasons {
     const { self } = this.summary,
       oldLeader = oldLeaderOf(this.#events, self) ?? self,
       first = requesterOf(request, self);
-    // A leader can get the first request before it has stepped down.
-    const ofOldLeader = first === self ? "no longer leads" : "hears from no leader";
-    const silence =
-      oldLeader === self
-        ? `${this.name(first)} ${ofOldLeader}.`
-        : `${this.name(self)} hears no more from ${this.name(oldLeader)}.`;
     return (
-      `${silence} Each server waits for a random election timeout, and of those that this tab reaches, ` +
-      `${this.name(first)}'s expires first.`
+      `${this.#silence(oldLeader, first)} Each server waits for a random election timeout, and of those that this ` +
+      `tab reaches, ${this.name(first)}'s expires first.`
     );
+  }
+
+  #silence(oldLeader: string, firstCandidate: string): string {
+    const { self } = this.summary;
+    if (firstCandidate === oldLeader) return `${this.name(oldLeader)} no longer leads.`;
+    // A leader can get the first request before it has stepped down.
+    if (oldLeader === self) return `${this.name(firstCandidate)} hears from no leader.`;
+    return `${this.name(self)} hears no more from ${this.name(oldLeader)}.`;
   }
 
   connections({ events }: Part): string {

@@ -99,6 +99,7 @@ test("the replay says why a server campaigned first", () => {
   assert.match(second("Fox", [closed, "90 sent Owl RequestPreVote 3"]), /order of their IDs. Fox has the lowest/);
   assert.match(second("Fox", [closed, ...campaign(140)]), /No request of a lower ID arrives here before Owl's turn/);
   assert.match(second("Fox", campaign(400), running), /hears no more from Bear.*random.*Owl's expires first/);
+  assert.match(second("Fox", ["400 received Bear RequestPreVote 3"], running), /Bear no longer leads.*Bear's expires/);
   assert.match(second("Owl", ["4 sent Fox RequestVote 3"], { handover: true }), /Bear has asked Owl to take over/);
   assert.match(second("Owl", ["4 received Bear TimeoutNow 2"], { handover: true }), /Bear sends TimeoutNow to Owl/);
 });
