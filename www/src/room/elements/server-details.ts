@@ -18,6 +18,7 @@ import {
   membersOf,
   nameOf,
   removalText,
+  reopenText,
   snapshotShare,
   staleText,
   standing,
@@ -165,7 +166,7 @@ export class ServerDetails extends HTMLElement {
     this.#away.hidden = there || state.role === "stopped";
     const closed = members.filter((m) => m.transport === "" && mayReopen(m, state) && !this.#crashed.includes(m.id));
     this.#reopen.hidden = !closed.includes(member);
-    say(this.#reopen, closed.length > 1 ? "Open another tab" : "Reopen"); // the visitor cannot choose among several
+    say(this.#reopen, reopenText(closed.length, state));
     this.#restore.hidden = !member.self || !there || state.kept.length === 0;
     this.#snapshot.hidden = !member.self || !there;
     this.#remove.hidden = member.self && !there;
