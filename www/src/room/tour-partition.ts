@@ -1,7 +1,7 @@
 // What the tour says during a partition. Reports cross it, so each tab knows the roles on all sides.
 
 import type { Member, State } from "../client/api";
-import { isAway, namesOf } from "../ui/labels";
+import { isAway, namesOf, reachesMajority } from "../ui/labels";
 import { groupOf } from "./network";
 
 export interface Partition {
@@ -40,19 +40,18 @@ export function describePartition(partition: Partition, state: State): { title: 
   if (majority.length === 0 || leader?.blocked)
     return { title, text: "This tab's side has no majority, so it cannot commit anything." };
   const without = minority.length > 0 ? ` without ${namesOf(minority)}` : "";
-  // While the voters change, the leader needs a majority of the old ones as well. The state's quorum counts both.
-  const isWorking = leader !== undefined && state.quorum.alive >= state.quorum.needed;
-  return { title, text: isWorking ? `The leader still reaches a majority${without}.` : "" };
+  return { title, text: leader && reachesMajority(state) ? `The leader still reaches a majority${without}.` : "" };
 }
 
 function newsOfMajority(majority: readonly Member[], state: State): string {
   const leader = majority.find(isLeader);
-  if (leader?.blocked) return `A majority on the other side has elected ${leader.name}.`;
+  if (leader?.blocked) return `A majority has elected ${leader.name}, which is on the other side.`;
   // A tab that is cut off, or has missed a term, may not know who the voters are.
   const hasMissedTerm = majority.some(({ term }) => term > state.term);
-  if (state.quorum.alive < state.quorum.needed || hasMissedTerm) return "";
+  if (!reachesMajority(state) || hasMissedTerm) return "";
+  // Some of these servers may have joined after the election.
   const who = majority.length > 2 ? shareOfVoters(majority.length, state) : namesOf(majority),
-    outcome = leader ? `they have elected ${leader.name} and go on` : "they will elect a new leader";
+    outcome = leader ? `they go on with a newly elected leader, ${leader.name}` : "they will elect a new leader";
   return `${who} are a majority, so ${outcome}.`;
 }
 

@@ -166,8 +166,12 @@ test("the tour says that the old leader has stepped down only when it has", () =
   const text = (cluster: Cluster) => stepAt("cut", cluster).text;
   assert.match(text({ cut: "B" }), /will elect a new leader.*will step down/);
   assert.match(text({ cut: "B", checkQuorum: false }), /has not noticed/);
-  assert.match(text({ ...afterElection, cut: "B" }), /have elected C.*has stepped down/);
+  assert.match(text({ ...afterElection, cut: "B" }), /with a newly elected leader, C.*has stepped down/);
   assert.doesNotMatch(text({ servers: "ABCDE", ...afterElection, closed: "B", cut: "E" }), /old leader/);
+});
+
+test("servers that may have joined after an election are not said to have voted", () => {
+  assert.doesNotMatch(stepAt("cut", { servers: "ABCDE", ...afterElection, cut: "B" }).text, /they have elected/);
 });
 
 test("a server that is closed behind a partition does not count for its side", () => {
@@ -176,7 +180,7 @@ test("a server that is closed behind a partition does not count for its side", (
 
 test("a tab that may have missed a change of the voters counts no majority", () => {
   assert.match(stepAt("failover", { writes: 2, cut: "A" }).text, /^This tab's side has no majority/);
-  assert.match(stepAt("cut", { leader: "C", previous: "A", cut: "A" }).text, /^A majority on the other side has el/);
+  assert.match(stepAt("cut", { leader: "C", previous: "A", cut: "A" }).text, /^A majority has elected C, which is on/);
   const scene = sceneOf({ leader: "", cut: "B" });
   assert.match(followTour(scene)!.text, /will elect/);
   scene.state.members[2]!.term = 9;

@@ -6,7 +6,7 @@
 
 import type { Member, State } from "../client/api";
 import { remember, remembered } from "../client/web-storage";
-import { isAway, mayReopen, nameOf, namesOf } from "../ui/labels";
+import { isAway, mayReopen, nameOf, namesOf, reachesMajority } from "../ui/labels";
 import type { ElectionSummary } from "./election";
 import type { RecentCommands } from "./recent-commands";
 import { describePartition, partitionOf, shareOfVoters } from "./tour-partition";
@@ -185,7 +185,7 @@ function afterClosing({ state, commands, election }: Scene, closed: Member): Ste
     number: 4,
     title: write ? "Write again" : "Write something",
     text:
-      `Only a leader can commit writes, so the others elected ${leaderName(state)} in place of ${closed.name}, ` +
+      `Only a leader can commit writes, so a majority elected ${leaderName(state)} in place of ${closed.name}, ` +
       `for a new term. ${survived}Watch the replay, and then write.`,
     action: { kind: "enter", line: write ? "put shape circle" : "put color green" },
     replay: election!,
@@ -243,8 +243,8 @@ function leaderName(state: State): string {
 }
 
 /** Reports whether this server reaches both its leader and a majority. */
-function hasQuorum({ members, leader, quorum }: State): boolean {
-  return quorum.alive >= quorum.needed && members.some(({ id, reachable }) => id === leader && reachable);
+function hasQuorum(state: State): boolean {
+  return reachesMajority(state) && state.members.some(({ id, reachable }) => id === state.leader && reachable);
 }
 
 /** Returns the server that the current leader has replaced, if it is away. */
