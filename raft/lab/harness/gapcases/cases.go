@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"tabraft/raft/lab/harness/rules"
 )
@@ -84,8 +85,8 @@ func Add(t Table, ask func(find Finder, row int) string) {
 func (a Answers) Wrong() string {
 	tables := Tables()
 	table := tables[slices.IndexFunc(tables, func(t Table) bool { return t.Gap == a.Gap })]
-	for i, r := range table.Rows {
-		if answer := a.Rows[i]; answer.You != r.Expected {
+	for i, answer := range a.Rows {
+		if r := table.Rows[i]; answer.You != r.Expected {
 			situation := r.Case + " " + table.Question
 			if strings.HasSuffix(r.Case, "?") {
 				situation = table.Question + " " + r.Case
@@ -98,24 +99,35 @@ func (a Answers) Wrong() string {
 }
 
 // Ask runs the cases of the given gaps, or of all gaps if none is given. student is the student's Make function, and
-// texts has the student's code in each gap, as far as it is known. report is called after each gap, because a panic in
-// one of the student's goroutines would end the program.
-func Ask(student any, texts map[int]string, report func(Answers), gaps ...int) {
+// texts has the student's code in each gap, as far as it is known.
+//
+// A panic in one of the student's goroutines ends the program. So report gets all answers so far before each case, and
+// at the end. If the program ends early, the last report lacks the answer to the case that was running.
+func Ask(student any, texts map[int]string, report func([]Answers), gaps ...int) {
+	var all []Answers
 	for _, t := range Tables() {
 		if len(gaps) > 0 && !slices.Contains(gaps, t.Gap) {
 			continue
 		}
-		if rows := t.answers(&program{student, texts}); rows != nil {
-			report(Answers{t.Gap, rows})
+		rows := t.answers(&program{student, texts}, func(rows []Answer) { report(append(all, Answers{t.Gap, rows})) })
+		if rows != nil {
+			all = append(all, Answers{t.Gap, rows})
 		}
 	}
+	report(all)
 }
 
 // runCase runs a case. In a randomized table, it repeats the case until the case fails or has passed 20 times.
 func (t Table) runCase(p *program, r Row) (a Answer, ok bool) {
 	const tries = 20
-	for range tries {
-		a, ok = runInVirtualTime(func() string { return t.run(p, r.given, r.input) })
+	for try := range tries {
+		a, ok = runInVirtualTime(func() string {
+			answer := t.run(p, r.given, r.input)
+			if try == 0 {
+				time.Sleep(aftermath)
+			}
+			return answer
+		})
 		if !ok || a.You != r.Expected || !t.randomized {
 			break
 		}
@@ -124,10 +136,11 @@ func (t Table) runCase(p *program, r Row) (a Answer, ok bool) {
 }
 
 // answers runs all cases of a gap, and returns the answer of the student's code to each. It returns nil if that code
-// lacks a field or function that the cases need.
-func (t Table) answers(p *program) []Answer {
-	var all []Answer
+// lacks a field or function that the cases need. beforeCase gets the answers to the earlier cases.
+func (t Table) answers(p *program, beforeCase func([]Answer)) []Answer {
+	all := []Answer{}
 	for _, r := range t.Rows {
+		beforeCase(all)
 		a, ok := t.runCase(p, r)
 		if !ok {
 			return nil

@@ -19,6 +19,8 @@ import (
 const (
 	// timeout is how long a case may take, in virtual time.
 	timeout = 10 * time.Second
+	// aftermath is how long the goroutines that a case has started run on, so that a late panic fails that case.
+	aftermath = time.Second
 	// maxLoopChecks is the number of calls of loopcheck.Check after which a loop counts as infinite.
 	maxLoopChecks = 500
 	// maxStack limits the size of the goroutine dump, in bytes.

@@ -98,11 +98,7 @@ func (h *Host) handle(makeRaft any, services []suite.Lab) error {
 	case h.Blame != nil:
 		h.Emit(BlameEvent, h.Blame.Blame())
 	case h.AllGaps || len(h.Gaps) > 0:
-		var all []gapcases.Answers
-		gapcases.Ask(makeRaft, h.GapTexts, func(a gapcases.Answers) {
-			all = append(all, a)
-			h.Emit(GapsEvent, all) // after each gap, because the next one may crash
-		}, h.Gaps...)
+		gapcases.Ask(makeRaft, h.GapTexts, func(all []gapcases.Answers) { h.Emit(GapsEvent, all) }, h.Gaps...)
 	case h.Shorten != "" && h.Disclosure.Has(disclosure.Everything):
 		h.Emit(ShortEvent, suite.Shortest(makeRaft, h.Shorten, func(tried int) { h.Emit(TriedEvent, tried) }))
 	case h.Room != nil && h.joinRoom == nil:

@@ -106,7 +106,9 @@ func runCases(t *testing.T, program string, texts map[int]string, gaps ...int) m
 	answers := resultsOf(ctx, t, program, runner.Request{Gaps: gaps, GapTexts: texts})
 	all := map[int]gapcases.Answers{}
 	for _, a := range answers {
-		all[a.Gap] = a
+		if len(a.Rows) == len(tableOf(a.Gap).Rows) {
+			all[a.Gap] = a
+		}
 	}
 	for _, gap := range gaps {
 		if _, ok := all[gap]; !ok && len(gaps) > 1 {
@@ -148,13 +150,15 @@ var gapsByFolder = map[string][]int{
 	"": {1, 2, 3, 4, 5, 6, 7, 8, 9}, Plain: {10, 11, 12, 13, 14, 15}, Sharded: {16, 17, 18, 19, 20},
 }
 
-// A panic in one of the student's goroutines terminates the program, but the earlier results are kept.
+// A panic in one of the student's goroutines terminates the program, even if it comes after the gap's function has
+// returned. The results of the earlier cases are kept.
 func TestPanicKeepsEarlierResults(t *testing.T) {
 	tier.Lab(t)
-	program := buildVariants(t, "", []mutants.Mutant{withAnswers("panics",
-		map[int]string{9: "	go func() { panic(first) }()\n"})})["panics"]
-	if answers := resultsOf(t.Context(), t, program, runner.Request{Gaps: []int{7, 8, 9}}); len(answers) != 2 {
-		t.Errorf("%d gaps have answers: %+v", len(answers), answers)
+	const late = "	if term == 7 {\n		time.AfterFunc(500*time.Millisecond, func() { panic(term) })\n	}\n"
+	program := buildVariants(t, "", []mutants.Mutant{withAnswers("panics", map[int]string{2: late})})["panics"]
+	answers := resultsOf(t.Context(), t, program, runner.Request{Gaps: []int{1, 2, 3}})
+	if len(answers) != 2 || len(answers[1].Rows) != 2 {
+		t.Errorf("the answers do not end before the third case of gap 2: %+v", answers)
 	}
 }
 

@@ -239,7 +239,8 @@ export class Program {
 
   /**
    * Runs the cases of some gaps. A gap is omitted if the student's code lacks a function that its cases call. A panic
-   * in one of the student's goroutines ends the program, so the remaining gaps are then run one by one.
+   * in one of the student's goroutines ends the program. That gap's answers then end before the case that crashed, and
+   * the later gaps run in a new program.
    */
   async rows(gaps: readonly GapCode[], signal: AbortSignal, all = gaps): Promise<GapAnswers[]> {
     const gapTexts = Object.fromEntries(all.map(({ number, text }) => [number, text]));
@@ -247,9 +248,9 @@ export class Program {
     const answers: GapAnswers[] = read<Answers[]>(end, "rows") ?? [];
     const crash = crashIn(end.errors.text);
     if (!crash || end.code === 0) return answers;
-    for (const gap of gaps.filter(({ number }) => !answers.some((found) => found.gap === number)))
-      answers.push(...(gaps.length > 1 ? await this.rows([gap], signal, all) : [{ gap: gap.number, rows: [], crash }]));
-    return answers;
+    const crashed = answers.pop() ?? { gap: gaps[0]!.number, rows: [] },
+      later = gaps.filter(({ number }) => number > crashed.gap);
+    return [...answers, { ...crashed, crash }, ...(later.length > 0 ? await this.rows(later, signal, all) : [])];
   }
 
   /** Returns questions about short runs, chosen by a seed: exam.Question of raft/lab/harness/exam. */
