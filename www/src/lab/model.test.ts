@@ -42,9 +42,10 @@ const lab = {
   gaps: [["vote-refused"], ["not-committed"]],
 };
 
-/** A program's crash. */
+/** A program's crash, and the answers to the gaps' cases before it. */
 interface Exit {
   stderr: string;
+  rows?: object[];
 }
 
 /** Returns a model whose fake compiler rejects the word "wrong", and outputs the source text as the program. `verdict`
@@ -110,8 +111,11 @@ function setUp(
           runs.push(request as RunRequest);
           const end = verdict(request as RunRequest, program);
           void Promise.resolve().then(() => {
-            if ("stderr" in Object(end))
-              return onMessage({ kind: "exit", code: 2, errors: { text: (end as Exit).stderr, dropped: 0 } });
+            if ("stderr" in Object(end)) {
+              const { stderr, rows = [] } = end as Exit;
+              onMessage({ kind: "told", what: "rows", json: JSON.stringify(rows) });
+              return onMessage({ kind: "exit", code: 2, errors: { text: stderr, dropped: 0 } });
+            }
             if ((request as RunRequest).rows) onMessage({ kind: "told", what: "rows", json: JSON.stringify(end) });
             else if ((request as RunRequest).blame)
               onMessage({ kind: "told", what: "blame", json: JSON.stringify(end) });
@@ -328,6 +332,34 @@ test("a crash in one gap's cases fails that gap, and the later gaps are still ch
     [first, second] = gaps.steps();
   assert.deepEqual([first!.done, gaps.isUnchecked(first!), second!.done], [false, false, true]);
   assert.match(gaps.cases(first!)[0]!.why!, /panic: impossible/);
+});
+
+test("a crash fails only the case that was running", async () => {
+  const stderr = "panic: late\n\ngoroutine 7 [running]:\nraft.f()\n\tlab/raft/election.go:5 +0x1d\n",
+    rows = ["First.", "Second.", "Third."].map((text) => ({ case: text, paper: "yes" }));
+  const { model } = setUp(() => ({ stderr, rows: [{ gap: 1, rows: [{ you: "yes" }] }] }), undefined, [
+    { ...help[0]!, rows },
+  ]);
+  model.files.write("election.go", given[0]!.text.replace("false", "yes"));
+  await model.builds.build();
+  await settle();
+  const [first] = model.gaps.steps();
+  assert.deepEqual(
+    [first!.done, ...model.gaps.cases(first!).map(({ you }) => you)],
+    [false, "yes", "crashes", undefined],
+  );
+});
+
+test("a gap is not blamed for a bug in given code, but still for its own", async () => {
+  const answers = (program: string) => (program.includes("bug()") ? [{ gap: 1, rows: [{ you: "no" }] }] : undefined);
+  const { model } = setUp((_, program) => answers(program) ?? caseAnswers(program), undefined, help);
+  const isTicked = async (vote: string) => {
+    model.files.write("election.go", given[0]!.text.replace("false", vote).replace("{\n", "{\n\tbug()\n"));
+    await model.builds.build();
+    await settle();
+    return model.gaps.steps()[0]!.done;
+  };
+  assert.deepEqual([await isTicked("yes"), await isTicked("half")], [true, false]);
 });
 
 test("a gap is not blamed for a case that panics in a later gap", async () => {

@@ -172,10 +172,19 @@ export class Builds {
    * Calls `start` with the program of the last build's service on the reference Raft. `start` must begin its runs at
    * once. The result is undefined if the service does not compile against that Raft, or if a newer build has ended.
    */
-  async onReference<T>(start: (program: Program) => Promise<T>): Promise<T | undefined> {
+  onReference<T>(start: (program: Program) => Promise<T>): Promise<T | undefined> {
+    return this.onVariant(this.#built?.files ?? [], true, start);
+  }
+
+  /** Like onReference, for any files. If `textbook` is set, their service runs on the reference Raft. */
+  async onVariant<T>(
+    files: readonly SourceFile[],
+    textbook: boolean,
+    start: (program: Program) => Promise<T>,
+  ): Promise<T | undefined> {
     const built = this.#built;
     if (!built?.bytes) return undefined;
-    const { program } = await this.#compiler.compile(built.files, true, true);
+    const { program } = await this.#compiler.compile(files, true, textbook);
     if (!program || built !== this.#built) return undefined;
     return this.sandbox.withProgram(program, built.bytes, () => start(new Program(this.sandbox, built.text)));
   }

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { findGaps, GapList } from "./gap-list";
+import { withGivenFunctions } from "./given-functions";
 
 const file = (vote: string, term: string, count: string) => [
   {
@@ -76,4 +77,30 @@ test("a violation is attributed to an unsolved gap, never to one after the faile
   assert.deepEqual(suspects(all, "ReElection", "vote-refused"), [2]);
   assert.deepEqual(suspects(all, "ManyElections", "vote-refused"), [1, 2]);
   assert.deepEqual(suspects(all, "Rejoin", "log-not-checked"), []);
+});
+
+test("given functions are restored, while answers and the student's own functions stay", () => {
+  const source = (last: string, before: string, answer: string, own = "") => [
+    {
+      name: "raft.go",
+      text: `package raft
+
+func (rf *Raft) lastIndex() int ${last}
+
+func (rf *Raft) observeTerm() {
+\t${before}
+\t// GAP 2: A new term. Then run ReElection.
+\t${answer}
+}
+${own}`,
+    },
+  ];
+  const right = "{ return len(rf.log) - 1 }",
+    starter = source(right, "check()", "return"),
+    own = "\nfunc mine() {\n\tanswer()\n}\n";
+  assert.deepEqual(
+    withGivenFunctions(source("{\n\treturn len(rf.log)\n}", "skip()", "mine()", own), starter),
+    source(right, "check()", "mine()", own),
+  );
+  assert.equal(withGivenFunctions(source(right, "check() // why?", "mine()", own), starter), undefined);
 });

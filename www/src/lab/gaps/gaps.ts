@@ -9,6 +9,7 @@ import type { Crash, GapAnswers, Program } from "../run/program";
 import type { BrokenRule, Runs } from "../run/runs";
 import type { TestRuns } from "../run/test-runs";
 import { findGaps, type Gap, GapList } from "./gap-list";
+import { withGivenFunctions } from "./given-functions";
 
 export type { Gap } from "./gap-list";
 import type { Answers, Help, Lab, Row } from "../protocol";
@@ -40,12 +41,15 @@ export interface KeptGaps {
   visited?: Record<string, number>;
 }
 
+type Variants = Pick<Builds, "onReference" | "onVariant">;
+
 /** The page offers a gap's solution after the student has run the code this many times at that gap. */
 const triesBeforeSolution = 3;
 
 export class Gaps {
   /** Emitted when the current gap changes, or when gaps have been checked. */
   readonly changed = new Emitter();
+  readonly #starterFiles: readonly SourceFile[];
   readonly #starterGaps: readonly Gap[];
   /** For each gap, the rules that a mistake in it can violate. */
   readonly #rules: readonly (readonly string[])[];
@@ -73,7 +77,8 @@ export class Gaps {
   ) {
     const services = Object.values(lab.services),
       ofServices = services.flatMap((service) => service.gaps);
-    this.#starterGaps = findGaps([lab.starts[0]!, ...services].flatMap(({ files }) => files));
+    this.#starterFiles = [lab.starts[0]!, ...services].flatMap(({ files }) => files);
+    this.#starterGaps = findGaps(this.#starterFiles);
     this.#rules = [...lab.gaps, ...ofServices.map(({ kinds }) => kinds)];
     runs.due = (tests) => this.#due(tests);
     runs.started.on(() => {
@@ -200,7 +205,7 @@ export class Gaps {
   }
 
   /** Runs the cases of every gap that the student has changed. */
-  async check(program: Pick<Program, "rows">, builds: Pick<Builds, "onReference">): Promise<void> {
+  async check(program: Pick<Program, "rows">, builds: Variants): Promise<void> {
     const list = this.#list;
     const gaps = list.gaps.filter((gap) => list.changed(gap) && this.helpOf(gap.number)?.rows.length);
     this.#checking.abort();
@@ -214,8 +219,9 @@ export class Gaps {
     if (!answers || signal.aborted) return;
     this.#answers = new Map(
       gaps.flatMap(({ number, text }) => {
-        const found = answers.find(({ gap, rows }) => gap === number && rows.length === this.helpOf(gap)!.rows.length);
-        return found ? [[number, { ...found, text }]] : [];
+        const found = answers.find(({ gap }) => gap === number),
+          rows = found && this.#rowsToShow(found);
+        return rows ? [[number, { gap: number, rows, text }]] : [];
       }),
     );
     const unanswered = gaps.map(({ number }) => number).filter((number) => !this.#answers.has(number));
@@ -235,34 +241,49 @@ export class Gaps {
   }
 
   /**
-   * Returns the answers to some gaps' cases. A service's cases set the reference Raft's variables, and a bug in the
-   * student's Raft could fail them, so they may have to run on that Raft. Its answers then come first.
+   * Returns the answers to some gaps' cases. A gap must not fail for a bug elsewhere. So the cases of a service may
+   * have to run on the reference Raft, whose variables they set, and those of any gap with the given functions as they
+   * were. Of several answers for a gap, the first one counts.
    */
   async #runCases(
     gaps: readonly Gap[],
     program: Pick<Program, "rows">,
-    builds: Pick<Builds, "onReference">,
+    builds: Variants,
     signal: AbortSignal,
   ): Promise<GapAnswers[]> {
-    const own = await program.rows(gaps, signal),
+    const restored = withGivenFunctions(this.files.active.list, this.#starterFiles),
+      own = await program.rows(gaps, signal),
       raft = this.stepsIn(""),
       isRaftSolved = raft.length > 0 && raft.every(({ done }) => done);
     const needsReference = ({ number }: Gap) => {
-      const rows = own.find(({ gap }) => gap === number)?.rows,
-        fails = this.helpOf(number)!.rows.some(({ paper }, i) => rows?.[i]?.you !== paper);
-      return !rows || (fails && !isRaftSolved);
+      const answers = own.find(({ gap }) => gap === number);
+      return !answers || (!this.#areRight(answers) && !isRaftSolved);
     };
     const ofService = gaps.filter((gap) => this.folderOf(gap) !== "");
     const onReference = ofService.some(needsReference)
       ? await builds.onReference((other) => other.rows(ofService, signal))
       : [];
-    return [...(onReference ?? []), ...own].map(({ gap, rows, crash }) => {
-      if (!crash) return { gap, rows };
-      // Other code runs during a gap's cases too, such as the ticker. If that crashes, the gap stays unchecked.
-      if (crash.calls.every((call) => this.#list.at(call)?.number !== gap)) return { gap, rows: [], crash };
-      const crashed = { you: "crashes", why: `These cases end your program with “${crash.message}”.` };
-      return { gap, rows: this.helpOf(gap)!.rows.map(() => crashed) };
+    const answers = [...(onReference ?? []), ...own];
+    const failing = gaps.filter(({ number }) => {
+      const first = answers.find(({ gap }) => gap === number);
+      return first && !this.#areRight(first);
     });
+    if (!restored || failing.length === 0) return answers;
+    const isOfService = failing.every((gap) => ofService.includes(gap)),
+      asGiven = await builds.onVariant(restored, isOfService, (other) => other.rows(failing, signal, gaps));
+    return [...(asGiven ?? []).filter((found) => this.#areRight(found)), ...answers];
+  }
+
+  #areRight({ gap, rows }: GapAnswers): boolean {
+    return this.helpOf(gap)!.rows.every(({ paper }, i) => rows[i]?.you === paper);
+  }
+
+  /** Returns the answers of a gap to show, or undefined if they do not allow a verdict. */
+  #rowsToShow({ gap, rows, crash }: GapAnswers): Answers["rows"] | undefined {
+    if (!crash) return rows.length === this.helpOf(gap)!.rows.length ? rows : undefined;
+    // Other code runs during a gap's cases too, such as the ticker. If that crashes, the gap stays unchecked.
+    if (crash.calls.every((call) => this.#list.at(call)?.number !== gap)) return undefined;
+    return [...rows, { you: "crashes", why: `This case ends your program with “${crash.message}”.` }];
   }
 
   /**
@@ -318,18 +339,16 @@ export class Gaps {
     return this.cases(gap).find(({ right }) => right === false);
   }
 
-  /**
-   * Returns an unsolved gap that fails its own cases, and on which the cases of this gap depend. Unless this gap is
-   * solved, or its case crashes in the other one, only an earlier one counts, because two gaps can depend on each
-   * other.
-   */
+  /** Returns an unsolved gap that fails its own cases, and on which the cases of this gap depend. */
   wrongPrerequisite(gap: Gap): Gap | undefined {
     const needs = this.helpOf(gap.number)?.needs ?? [],
-      code = this.#failingCase(gap)?.code,
-      crashedIn = code && this.#list.at(code)?.number;
-    const comesFirst = ({ number }: Gap) => number < gap.number || number === crashedIn || this.#isSolved(gap),
-      counts = (other: Gap) => !this.#isSolved(other) && comesFirst(other);
-    return this.#list.gaps.find((other) => needs.includes(other.number) && counts(other) && this.#failingCase(other));
+      needed = this.#list.gaps.filter(({ number }) => needs.includes(number)),
+      wrong = needed.filter((other) => !this.#isSolved(other) && this.#failingCase(other));
+    if (this.#isSolved(gap)) return wrong[0];
+    // Two unsolved gaps can depend on each other. The earlier one goes first, unless its case panics in the later one.
+    const code = this.#failingCase(gap)?.code,
+      panickedIn = code && this.#list.at(code)?.number;
+    return wrong.find(({ number }) => number < gap.number || number === panickedIn);
   }
 
   /** The unsolved gaps. A service's gap does not count beside the Raft's files. */

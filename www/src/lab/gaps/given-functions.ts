@@ -1,0 +1,28 @@
+// Undoes a student's changes to the functions that the lab has given, to tell a bug in them from one in a gap.
+
+import type { SourceFile } from "../editor/source";
+
+/** Matches a function of one line, or a longer one up to its end or to its first gap. */
+const givenPart = /^func .*\}$|^func [^]*?(^\}|\/\/ GAP )/gm;
+
+/** Returns the files with the starter's code in each given function, or undefined if the student has changed none. */
+export function withGivenFunctions(
+  files: readonly SourceFile[],
+  starter: readonly SourceFile[],
+): SourceFile[] | undefined {
+  const restored = files.map(({ name, text }) => {
+    const given = starter.find((file) => file.name === name)?.text.match(givenPart) ?? [],
+      restore = (part: string) => given.find((other) => headOf(other) === headOf(part)) ?? part;
+    return { name, text: text.replace(givenPart, restore) };
+  });
+  return codeOf(restored) === codeOf(files) ? undefined : restored;
+}
+
+function headOf(part: string): string {
+  return part.slice(0, part.indexOf(" {"));
+}
+
+/** Returns the text of some files without comments and white space. */
+function codeOf(files: readonly SourceFile[]): string {
+  return files.map(({ text }) => text.replace(/\/\/.*|\s/g, "")).join("");
+}
