@@ -97,7 +97,9 @@ func (o *Observer) GetStateReturned(id, incarnation, term int, isLeader bool) {
 		if isLeader {
 			term = o.realTerm(s, returned, 0)
 		}
-		if last := s.lastState; last.incarnation != incarnation || last.term != term || last.isLeader != isLeader {
+		last := s.lastState
+		hasChanged := last.incarnation != incarnation || last.term != term || last.isLeader != isLeader
+		if hasChanged || returned != term {
 			o.record(id, -1, event{kind: stateSeen, term: term, isLeader: isLeader})
 		}
 		o.suspectResult(s, "GetState", returned, term)
