@@ -287,19 +287,22 @@ func (k *leaderChecker) checkElection(s *server, e election) {
 	if (e.campaignTerm == e.term || e.campaignTerm == 0) && !k.isMajority(e.replies) {
 		assumes = assumeNothing // too few servers replied, whatever their replies mean
 	}
+	led := fmt.Sprintf("acted as leader of term %d", e.term)
+	if s.leaderTerm < e.term { // only GetState or Start says so, and that result may be the bug
+		led = fmt.Sprintf("claimed to be leader of term %d", e.term)
+	}
 	report := func(rule Rule, format string) {
-		k.violation(rule, assumes, s.id, "acted as leader of term %d "+format, e.term, e.votes, len(k.servers))
+		k.violation(rule, assumes, s.id, "%s "+format, led, e.votes, len(k.servers))
 	}
 	switch {
 	case e.campaignTerm == 0 && k.isInitial(e.term):
-		k.suspect(ElectedWithoutMajority, assumeNothing, s.id,
-			"acted as leader of term %d before it had sent RequestVote", e.term)
+		k.suspect(ElectedWithoutMajority, assumeNothing, s.id, "%s before it had sent RequestVote", led)
 	case e.previousTerm > 0 && e.campaignTerm <= e.previousTerm:
-		k.violation(StaysLeader, assumes, s.id, "acted as leader of term %d without asking for votes in it; "+
-			"it had acted as leader of term %d", e.term, e.previousTerm)
+		k.violation(StaysLeader, assumes, s.id, "%s without asking for votes in it; it had acted as leader of term %d",
+			led, e.previousTerm)
 	case e.justWon:
-		k.violation(StaysLeader, assumes, s.id, "acted as leader of term %d without a majority; "+
-			"it had received a majority of the votes of term %d", e.term, e.term-1)
+		k.violation(StaysLeader, assumes, s.id, "%s without a majority; it had received a majority of the votes of "+
+			"term %d", led, e.term-1)
 	case e.campaignTerm == e.term && k.isMajority(e.replies) && !e.lastGranted:
 		report(ElectedWithoutMajority, "with at most %d of %d votes, counting itself; the last reply had granted none")
 	case e.duplicate:
