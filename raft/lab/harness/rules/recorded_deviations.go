@@ -47,6 +47,9 @@ func (q *chainBuilder) addDeviation(at read) {
 		notPersisted(r)(q)
 	case unmet != nil && r == voteVar && q.grantsWithoutStoring(unmet, w):
 		q.addField(unmet, successField)
+	case unmet != nil && r == logVar && q.lacksPrevious(unmet): // the request should have been rejected
+		q.evidence = []event{*unmet}
+		accepted(logVar)(q)
 	case unmet != nil:
 		q.whyUnchanged(r, unmet)
 	case q.isRuledOut(r, w):

@@ -126,6 +126,13 @@ func (b *recordingBuilder) expectedLog(s situation) expectation {
 	}
 }
 
+// lacksPrevious reports whether an AppendEntries arrived at a log with another term at prevLogIndex.
+func (b *recordingBuilder) lacksPrevious(e *event) bool {
+	log, isNumbered := b.logAt(e.server, e.mark.Seq)
+	hasIndex := isNumbered && log.first < e.args.index && e.args.index <= log.lastIndex()
+	return hasIndex && log.termAt(e.args.index) != e.args.logTerm
+}
+
 // expectedNextIndex follows Leaders: "If successful: update nextIndex and matchIndex for follower". Many Rafts ignore
 // the reply to a heartbeat. After a rejection, each Raft has its own way to back up.
 func (b *recordingBuilder) expectedNextIndex(s situation) expectation {
