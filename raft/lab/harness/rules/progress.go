@@ -83,6 +83,9 @@ func (p *progress) modelTerm(term int) int { return term + p.events.termShift }
 // unfinished diagnoses a stall in which no single step is missing, because an election has interrupted the steps or
 // the replies cannot be decoded. It needs only the results of Start and the applied indexes.
 func (p *progress) unfinished(kind Kind) *Finding {
+	if kind == UnexpectedLeader {
+		return p.learnOfSuccessor()
+	}
 	start, election := &p.lastStart, p.last(func(e *event) bool { return e.is(sent, requestVote) })
 	lacksLeader := kind == NoLeader || kind == NoAgreement && start.kind != started
 	if election != nil && lacksLeader {

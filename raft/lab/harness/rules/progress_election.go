@@ -166,6 +166,26 @@ func (p *progress) stepDown() *Finding {
 		"of term %d at %s", e.receivedTerm(), e.peer, seconds(e.at), term, seconds(leads.at))
 }
 
+// learnOfSuccessor finds a former leader that was connected again, but sent nothing to which a reply could have brought
+// the later term.
+func (p *progress) learnOfSuccessor() *Finding {
+	lastSent := map[int8]*event{}
+	for i, e := range p.history {
+		if e.is(sent, appendEntries) {
+			lastSent[e.server] = &p.history[i]
+		}
+	}
+	for _, id := range p.reachable {
+		s, last := p.servers[id], lastSent[id]
+		stillLeads := s.lastState.isLeader && s.heard.term == s.leaderTerm
+		if stillLeads && last != nil && p.now-last.at > settleTime {
+			return p.stalled(id, last, notSending(p.now), "has sent no AppendEntries since %s, so no reply could "+
+				"bring it a later term", seconds(last.at)).withHints(NoHeartbeats)
+		}
+	}
+	return nil
+}
+
 // passOnTerm finds a server that keeps a higher term from a deposed leader.
 func (p *progress) passOnTerm() *Finding {
 	e := p.last(func(e *event) bool {

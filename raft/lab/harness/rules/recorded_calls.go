@@ -8,7 +8,7 @@ import (
 	"tabraft/raft/lab/harness/record"
 )
 
-// This file has the queries about a server that calls its peers in turn, so that one call holds up the next.
+// This file has the queries about a call that holds up others, as when a server calls its peers in turn.
 
 // waitsInLoop asks for the call that sent the event's request, and for the line of the loop that waits for it.
 func waitsInLoop(q *chainBuilder) {
@@ -31,22 +31,36 @@ func isLoop(s *record.Site) bool {
 	return strings.HasPrefix(s.Text, "for ") || strings.Contains(s.Text, " < ") && strings.Contains(s.Text, "peers")
 }
 
-// addWaitingHeartbeat adds the AppendEntries for which the event's server was waiting at a time, if it calls its peers
-// in turn. A server that calls them in parallel waits for disconnected peers too, but that does no harm.
+// addWaitingHeartbeat adds the AppendEntries for which the offender was waiting at a time, if that call holds up
+// others: because the server calls its peers in turn, or waits for all replies before its next round.
 func (q *chainBuilder) addWaitingHeartbeat(at time.Duration) {
-	if !q.callsInTurn(appendEntries) {
-		return
-	}
-	leader := q.event.server
-	waiting := lastEvent(q.history, func(e *event) bool {
+	leader := int8(q.idOf(q.offender))
+	isWaiting := func(e *event) bool {
 		return e.server == leader && e.is(sent, appendEntries) && e.at < at-longWait && isPending(q.history, e, at)
-	})
+	}
+	waiting := lastEvent(q.history, func(e *event) bool { return isOfAwaitedGroup(e) && isWaiting(e) })
+	if waiting != nil {
+		line := waiting.mark.Step.Origin.Step.Last
+		q.add(line, "waited here for all replies, so the next round did not begin").isPlace = true
+	} else if q.callsInTurn(appendEntries) {
+		waiting = lastEvent(q.history, isWaiting)
+	}
 	if waiting != nil {
 		event := q.event
 		q.event = waiting
 		waitsInLoop(q)
 		q.event = event
 	}
+}
+
+// isOfAwaitedGroup reports whether an event's goroutine was started by one that went on to wait for a sync.WaitGroup.
+func isOfAwaitedGroup(e *event) bool {
+	origin := e.mark.Step.Origin
+	if origin == nil || origin.Step.Last.Stack == nil {
+		return false
+	}
+	line := origin.Step.Last
+	return calls("Wait")(line.Site) && line.InFunction(calls("Add")) != nil
 }
 
 // callsInTurn reports whether a goroutine has gone from one peer's reply straight to a request for another peer.

@@ -41,10 +41,36 @@ func TestReportSaysWhatTheMessagesShowed(t *testing.T) {
 		"\t\t}\n\t}\n"
 	inTurn := "\tgo func() {\n" + strings.Replace(loop, "go ", "", 1) + "\t}()\n"
 	placeholder := Patch{"raft.go", "rf.currentTerm, true", "-1, true"}
+	waitsForRound := []Patch{
+		{"leader.go", "import (\n", "import (\n\t\"sync\"\n"},
+		{"leader.go", "\t\tfor peer := range rf.peers {", "var round sync.WaitGroup\nfor peer := range rf.peers {"},
+		{"leader.go", "\t\t\t\trf.replicate(peer)\n", `next := rf.nextIndex[peer]
+			args := &AppendEntriesArgs{term, rf.me, next - 1, rf.termAt(next - 1), rf.entriesFrom(next), rf.commitIndex}
+			round.Add(1)
+			go func() {
+				defer round.Done()
+				rf.sendEntries(peer, args)
+			}()
+`},
+		{"leader.go", "\t\ttime.Sleep(heartbeatInterval)", "\t\tround.Wait()\n\t\ttime.Sleep(heartbeatInterval)"},
+	}
 	cases := []struct {
 		Mutant
 		first string
 	}{
+		{Mutant{Name: "round-stalls-commit", Test: "FailAgree2B", WantText: "waited here for all replies",
+			Patches: waitsForRound}, "heartbeats"},
+		{Mutant{Name: "round-keeps-old-leader", Test: "ReElection2A", WantText: "waited here for all replies",
+			Patches: waitsForRound}, "heartbeats"},
+		{Mutant{Name: "weak-log-check", Test: "Rejoin2B", WantText: "> prevTerm` was false",
+			Patches: []Patch{{"follower.go", "rf.termAt(prev) != prevTerm", "rf.termAt(prev) > prevTerm"}}},
+			"AppendEntries"},
+		{Mutant{Name: "candidate-claims-office", Test: "ReElection2A", WantText: "claimed to be leader of term",
+			Patches: []Patch{{"raft.go", "rf.currentTerm, rf.role == Leader", "rf.currentTerm, rf.role != Follower"}}},
+			"GetState"},
+		{Mutant{Name: "term-of-next-entry", Test: "ConcurrentStarts2B", WantText: "returned term 2 from GetState",
+			Patches: []Patch{{"raft.go", "rf.currentTerm, rf.role ==", "rf.termAt(rf.lastIndex()) + 1, rf.role =="}}},
+			"GetState"},
 		{Mutant{Name: "placeholder-term", Test: "ConcurrentStarts2B", WantText: "returned term -1 from Start",
 			Patches: []Patch{placeholder}}, "Start"},
 		{Mutant{Name: "placeholder-and-other-bug", Test: "LeaderFailure2B", WantText: "returned term -1 from Start",
