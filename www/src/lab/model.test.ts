@@ -334,6 +334,18 @@ test("a crash in one gap's cases fails that gap, and the later gaps are still ch
   assert.match(gaps.cases(first!)[0]!.why!, /panic: impossible/);
 });
 
+test("an answer that is typed during a build does not get the tick of the compiled one", async () => {
+  const { model } = setUp((_, program) => caseAnswers(program), undefined, help);
+  const answer = (vote: string) => model.files.write("election.go", given[0]!.text.replace("false", vote));
+  answer("yes");
+  model.builds.replacing.on(() => answer("half"));
+  await model.builds.build();
+  await settle();
+  assert.equal(model.gaps.steps()[0]!.done, false);
+  answer("yes");
+  assert.equal(model.gaps.steps()[0]!.done, true);
+});
+
 test("a crash fails only the case that was running", async () => {
   const stderr = "panic: late\n\ngoroutine 7 [running]:\nraft.f()\n\tlab/raft/election.go:5 +0x1d\n",
     rows = ["First.", "Second.", "Third."].map((text) => ({ case: text, paper: "yes" }));

@@ -100,6 +100,11 @@ export class Builds {
     return this.#built?.bytes;
   }
 
+  /** The files of the last build. */
+  get builtFiles(): readonly SourceFile[] {
+    return this.#built?.files ?? [];
+  }
+
   /** The reason why the current files could not be run, or "". */
   get notRunReason(): string {
     return this.#notRun.text === this.files.active.text ? this.#notRun.why : "";
@@ -173,7 +178,7 @@ export class Builds {
    * once. The result is undefined if the service does not compile against that Raft, or if a newer build has ended.
    */
   onReference<T>(start: (program: Program) => Promise<T>): Promise<T | undefined> {
-    return this.onVariant(this.#built?.files ?? [], true, start);
+    return this.onVariant(this.builtFiles, true, start);
   }
 
   /** Like onReference, for any files. If `textbook` is set, their service runs on the reference Raft. */

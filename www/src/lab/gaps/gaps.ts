@@ -41,7 +41,7 @@ export interface KeptGaps {
   visited?: Record<string, number>;
 }
 
-type Variants = Pick<Builds, "onReference" | "onVariant">;
+type LastBuild = Pick<Builds, "builtFiles" | "onReference" | "onVariant">;
 
 /** The page offers a gap's solution after the student has run the code this many times at that gap. */
 const triesBeforeSolution = 3;
@@ -204,9 +204,9 @@ export class Gaps {
     if (this.runs.selected?.test.part !== part) this.runs.select(undefined);
   }
 
-  /** Runs the cases of every gap that the student has changed. */
-  async check(program: Pick<Program, "rows">, builds: Variants): Promise<void> {
-    const list = this.#list;
+  /** Runs the cases of every gap that the student had changed in the last build. The files may be newer by now. */
+  async check(program: Pick<Program, "rows">, builds: LastBuild): Promise<void> {
+    const list = new GapList(builds.builtFiles, this.#starterGaps, this.#rules);
     const gaps = list.gaps.filter((gap) => list.changed(gap) && this.helpOf(gap.number)?.rows.length);
     this.#checking.abort();
     this.#checking = new AbortController();
@@ -220,7 +220,7 @@ export class Gaps {
     this.#answers = new Map(
       gaps.flatMap(({ number, text }) => {
         const found = answers.find(({ gap }) => gap === number),
-          rows = found && this.#rowsToShow(found);
+          rows = found && this.#rowsToShow(found, list);
         return rows ? [[number, { gap: number, rows, text }]] : [];
       }),
     );
@@ -248,10 +248,10 @@ export class Gaps {
   async #runCases(
     gaps: readonly Gap[],
     program: Pick<Program, "rows">,
-    builds: Variants,
+    builds: LastBuild,
     signal: AbortSignal,
   ): Promise<GapAnswers[]> {
-    const restored = withGivenFunctions(this.files.active.list, this.#starterFiles),
+    const restored = withGivenFunctions(builds.builtFiles, this.#starterFiles),
       own = await program.rows(gaps, signal),
       raft = this.stepsIn(""),
       isRaftSolved = raft.length > 0 && raft.every(({ done }) => done);
@@ -279,10 +279,10 @@ export class Gaps {
   }
 
   /** Returns the answers of a gap to show, or undefined if they do not allow a verdict. */
-  #rowsToShow({ gap, rows, crash }: GapAnswers): Answers["rows"] | undefined {
+  #rowsToShow({ gap, rows, crash }: GapAnswers, list: GapList): Answers["rows"] | undefined {
     if (!crash) return rows.length === this.helpOf(gap)!.rows.length ? rows : undefined;
     // Other code runs during a gap's cases too, such as the ticker. If that crashes, the gap stays unchecked.
-    if (crash.calls.every((call) => this.#list.at(call)?.number !== gap)) return undefined;
+    if (crash.calls.every((call) => list.at(call)?.number !== gap)) return undefined;
     return [...rows, { you: "crashes", why: `This case ends your program with “${crash.message}”.` }];
   }
 
