@@ -39,16 +39,16 @@ func (k *voteChecker) onTermShown(s *server, term int) {
 func (k *voteChecker) onGetState(s *server, term int) {
 	k.onTermShown(s, term)
 	if last := s.lastState; term < last.term && k.before(last.at, k.now) && last.incarnation == s.incarnation {
-		k.violation(TermWentBack, assumeNothing, s.id, "went back to term %d; GetState had returned term %d at %s",
+		k.violation(TermWentBack, assumeGetState, s.id, "went back to term %d; GetState had returned term %d at %s",
 			term, last.term, seconds(last.at))
 	} else if term < s.termAtRestart && k.cfg.Persistence && k.now-s.startedAt > restoreTime {
 		s.forgotTerm, k.termForgotten = true, true
-		k.suspect(TermNotSaved, assumeNothing, s.id,
+		k.suspect(TermNotSaved, assumeGetState, s.id,
 			"was in term %d after a restart; it had seen term %d before the restart",
 			term, s.termAtRestart)
 	}
 	if term < s.term && k.before(s.termSince, k.now) {
-		k.suspect(TermNotAdopted, assumeNothing, s.id, "returned term %d from GetState; it had seen term %d by %s",
+		k.suspect(TermNotAdopted, assumeGetState, s.id, "returned term %d from GetState; it had seen term %d by %s",
 			term, s.term, seconds(s.termSince))
 	}
 }

@@ -26,6 +26,9 @@ const (
 	// assumeAcks is the assumption that a positive reply to AppendEntries means that the entries are in the log. It is
 	// confirmed when a leader continues with the next entries after such a reply.
 	assumeAcks
+	// assumeGetState is the assumption that GetState returns the server's term. It holds until a leader's messages
+	// rule out the term that it returns.
+	assumeGetState
 
 	assumeNothing assumptions = 0
 	assumeAll                 = assumeVotes | assumeIndexes | assumeAcks

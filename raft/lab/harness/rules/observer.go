@@ -42,7 +42,7 @@ func New(cfg Config) *Observer {
 		cfg: cfg, leaders: map[int]int{}, termBegan: map[int]time.Duration{}, covered: map[CoveragePoint]bool{},
 	}
 	c.group, c.events.digest = cfg.Name, 14695981039346656037
-	c.occurred = map[Rule]occurrences{}
+	c.occurred, c.confirmed = map[Rule]occurrences{}, assumeGetState
 	for id := range n {
 		c.servers = append(c.servers, newServer(id, n))
 	}

@@ -97,6 +97,12 @@ func (o *Observer) GetStateReturned(id, incarnation, term int, isLeader bool) {
 		if isLeader {
 			term = o.realTerm(s, returned, 0)
 		}
+		if returned != term {
+			o.abandon(assumeGetState)
+		} else if !isLeader && o.refuted&assumeGetState != 0 { // only a leader's term can be corrected
+			term = s.statedTerm
+			returned = term
+		}
 		last := s.lastState
 		hasChanged := last.incarnation != incarnation || last.term != term || last.isLeader != isLeader
 		if hasChanged || returned != term {

@@ -127,6 +127,8 @@ type recordingBuilder struct {
 	// logOffset is the index of the log's first element, apart from the snapshot.
 	logOffset   int
 	knowsOffset bool
+	// isStartOutOfStep is set if the indexes that Start returned do not grow as the log does.
+	isStartOutOfStep bool
 
 	// Only a recording shows these two diagnoses: the holder of a lock, and a call of Submit that does not return.
 	lock, submit *Finding

@@ -12,10 +12,13 @@ import (
 
 // waitsInLoop asks for the call that sent the event's request, and for the line of the loop that waits for it.
 func waitsInLoop(q *chainBuilder) {
-	if q.event.mark.Step == nil || q.event.mark.Step.Last.Stack == nil {
-		return
+	if step := q.event.mark.Step; step != nil && step.Last.Stack != nil {
+		q.addWaitingLoop(q.event)
 	}
-	call := q.event.mark.Step.Last
+}
+
+func (q *chainBuilder) addWaitingLoop(request *event) {
+	call := request.mark.Step.Last
 	line := call
 	for line.Caller != nil && line.InFunction(isLoop) == nil {
 		line = callerOf(line)
@@ -23,7 +26,11 @@ func waitsInLoop(q *chainBuilder) {
 	if line.Site != call.Site && line.InFunction(isLoop) != nil {
 		q.add(line, "waited here, so its loop did not reach the next server").isPlace = true
 	}
-	q.add(call, "waited for the reply of "+q.nameOf(q.server(int(q.event.peer)))).isPlace = true
+	q.addWaitingCall(request)
+}
+
+func (q *chainBuilder) addWaitingCall(request *event) {
+	q.add(request.mark.Step.Last, "waited for the reply of "+q.nameOf(q.server(int(request.peer)))).isPlace = true
 }
 
 // isLoop selects range loops, and the conditions that compare an index with the number of peers.
@@ -42,15 +49,34 @@ func (q *chainBuilder) addWaitingHeartbeat(at time.Duration) {
 	if waiting != nil {
 		line := waiting.mark.Step.Origin.Step.Last
 		q.add(line, "waited here for all replies, so the next round did not begin").isPlace = true
-	} else if q.callsInTurn(appendEntries) {
-		waiting = lastEvent(q.history, isWaiting)
+		q.addWaitingCall(waiting)
+	} else if waiting = lastEvent(q.history, isWaiting); waiting != nil && q.callsInTurn(appendEntries) {
+		q.addWaitingLoop(waiting)
 	}
-	if waiting != nil {
-		event := q.event
-		q.event = waiting
-		waitsInLoop(q)
-		q.event = event
+}
+
+// addWaitingCounter adds the line at which the function that counts votes waited for a channel, if the event's reply
+// did not wake it up. It reports whether there is such a line. leads selects the lines that take office.
+func (q *chainBuilder) addWaitingCounter(leads siteFilter) bool {
+	ran := q.ranBetween(q.event.at-reactionTime, q.event.at+maxTakeOverTime)
+	toOffice := leadingTo(leads)
+	counts := func(s *record.Site) bool {
+		_, found := toOffice[s]
+		return found
 	}
+	receive := lastOf(ran, func(s *record.Site) bool {
+		return strings.Contains(s.Text, "<-") && !s.Sends && s.InFunction(counts) != nil
+	})
+	if receive == nil || receive.Seq > q.event.mark.Seq {
+		return false
+	}
+	wentOn := slices.ContainsFunc(ran, func(e *record.Execution) bool {
+		return e.Seq > q.event.mark.Seq && e.Func == receive.Func && e.Position > receive.Position
+	})
+	if !wentOn {
+		q.add(receive.Line, "waited here, although other replies had arrived").isPlace = true
+	}
+	return !wentOn
 }
 
 // isOfAwaitedGroup reports whether an event's goroutine was started by one that went on to wait for a sync.WaitGroup.

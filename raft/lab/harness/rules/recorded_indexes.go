@@ -70,7 +70,8 @@ func (b *recordingBuilder) findLogNumbering() {
 			b.numberings[logVar] = numberingWhere(ownIndex(w.Log.LastIndex), e.index)
 		}
 	}
-	b.knowsOffset = len(slices.Compact(offsets)) == 1
+	distinct := len(slices.Compact(offsets))
+	b.knowsOffset, b.isStartOutOfStep = distinct == 1, distinct > 1 && b.knowsSnapshot()
 	if b.knowsOffset {
 		b.logOffset = offsets[0]
 	}
@@ -132,6 +133,8 @@ func (b *recordingBuilder) logAt(id int8, seq int) (log numberedLog, isNumbered 
 		last := b.numberings[logVar].toPaper(ownIndex(w.Log.LastIndex))
 		return numberedLog{w, last - w.Len + 1}, true
 	}
-	knowsSnapshot := !b.hasSnapshots || b.roles[snapshotVar] != ""
-	return numberedLog{w, b.logOffset + b.indexAt(id, snapshotVar, seq)}, b.knowsOffset && knowsSnapshot
+	return numberedLog{w, b.logOffset + b.indexAt(id, snapshotVar, seq)}, b.knowsOffset && b.knowsSnapshot()
 }
+
+// knowsSnapshot reports whether it is known how many entries precede a log.
+func (b *recordingBuilder) knowsSnapshot() bool { return !b.hasSnapshots || b.roles[snapshotVar] != "" }

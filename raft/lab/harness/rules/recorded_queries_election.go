@@ -42,7 +42,9 @@ func notElected(q *chainBuilder) {
 	ran := q.ranBetween(q.event.at-handOver, q.event.at+maxTakeOverTime)
 	if lastOf(ran, leads) != nil {
 		notSending(q.event.at + reactionTime)(q)
-	} else if !q.addBlocker(q.ranFor(q.event), leads) && !q.addBlocker(ran, leads) {
+		return
+	}
+	if !q.addWaitingCounter(leads) && !q.addBlocker(q.ranFor(q.event), leads) && !q.addBlocker(ran, leads) {
 		q.whyUnchanged(stateVar, q.event)
 	}
 }

@@ -166,11 +166,13 @@ func appliesCommands(s *record.Site) bool {
 	return assigns("CommandIndex")(s) || s.Has(isApplyMsg) && !s.Has(isForSnapshot)
 }
 
-// misplaced asks why a command was not applied at the index that Start returned. If the leader sent it at that index,
-// then Start was right.
+// misplaced asks why a command was not applied at the index that Start returned. Start was right if the leader sent
+// commands at such indexes, and if they grew in step with its log.
 func misplaced(q *chainBuilder) {
-	if q.confirmed&assumeIndexes == 0 {
-		resultOf("Start")(q)
+	if q.confirmed&assumeIndexes == 0 || q.isStartOutOfStep {
+		leader := q.newChain(q.server(int(q.lastStart.server)), q.before)
+		resultOf("Start")(leader)
+		q.chain = append(q.chain, leader.chain...)
 	}
 	applier(q)
 }

@@ -41,6 +41,30 @@ func TestReportSaysWhatTheMessagesShowed(t *testing.T) {
 		"\t\t}\n\t}\n"
 	inTurn := "\tgo func() {\n" + strings.Replace(loop, "go ", "", 1) + "\t}()\n"
 	placeholder := Patch{"raft.go", "rf.currentTerm, true", "-1, true"}
+	const readsInOrder = `var replies []chan RequestVoteReply
+	for peer := range rf.peers {
+		if peer != rf.me {
+			result := make(chan RequestVoteReply, 1)
+			replies = append(replies, result)
+			go func() {
+				var reply RequestVoteReply
+				rf.peers[peer].Call("Raft.RequestVote", args, &reply)
+				result <- reply
+			}()
+		}
+	}
+	go func() {
+		for _, result := range replies {
+			reply := <-result
+			rf.mu.Lock()
+			if !rf.observeTerm(reply.Term) && rf.role == Candidate && rf.currentTerm == args.Term && reply.VoteGranted {
+				votes++
+				rf.becomeLeaderWith(votes)
+			}
+			rf.mu.Unlock()
+		}
+	}()
+`
 	waitsForRound := []Patch{
 		{"leader.go", "import (\n", "import (\n\t\"sync\"\n"},
 		{"leader.go", "\t\tfor peer := range rf.peers {", "var round sync.WaitGroup\nfor peer := range rf.peers {"},
@@ -65,6 +89,13 @@ func TestReportSaysWhatTheMessagesShowed(t *testing.T) {
 		{Mutant{Name: "weak-log-check", Test: "Rejoin2B", WantText: "> prevTerm` was false",
 			Patches: []Patch{{"follower.go", "rf.termAt(prev) != prevTerm", "rf.termAt(prev) > prevTerm"}}},
 			"AppendEntries"},
+		{Mutant{Name: "votes-read-in-order", Test: "ManyElections2A", WantText: "although other replies had arrived",
+			Patches: []Patch{{"election.go", loop, readsInOrder}}}, "startElection"},
+		{Mutant{Name: "index-after-commit", Test: "ConcurrentStarts2B", WantText: "rf.commitIndex + 1",
+			Patches: []Patch{{"raft.go", "return rf.lastIndex(), rf.c", "return rf.commitIndex + 1, rf.c"}}}, "Start"},
+		{Mutant{Name: "term-of-last-entry", Test: "InitialElection2A", WantText: "wrong-term-returned",
+			Patches: []Patch{{"raft.go", "rf.currentTerm, rf.role ==", "rf.termAt(rf.lastIndex()), rf.role =="}}},
+			"GetState"},
 		{Mutant{Name: "candidate-claims-office", Test: "ReElection2A", WantText: "claimed to be leader of term",
 			Patches: []Patch{{"raft.go", "rf.currentTerm, rf.role == Leader", "rf.currentTerm, rf.role != Follower"}}},
 			"GetState"},
