@@ -54,7 +54,9 @@ func host(t *testing.T) (repository string) {
 	output(t, "../..", "git", "clone", "--quiet", "--bare", ".", repository)
 	must.Succeed(t, os.Symlink(repository, filepath.Join(folder, "tabraft")))
 	port := freePort(t)
-	server, err := startProcess("git", "daemon", "--verbose", "--export-all", "--base-path="+folder,
+	// Killing `git daemon` would leave this program, its child, running.
+	daemon := filepath.Join(output(t, ".", "git", "--exec-path"), "git-daemon")
+	server, err := startProcess(daemon, "--verbose", "--export-all", "--base-path="+folder,
 		"--listen=127.0.0.1", "--port="+port)
 	if err == nil {
 		t.Cleanup(server.kill)
