@@ -25,6 +25,7 @@ jobs:
           - { name: guards, command: make test-nightly GROUP=guards }
           - { name: server-guards, command: make test-nightly GROUP=server-guards }
           - { name: repeat, command: make test-nightly GROUP=repeat }
+          - { name: race-and-js, command: make test-nightly GROUP=race-and-js }
           - { name: mutants, command: make test-nightly GROUP=mutants }
           - { name: gaps, command: make test-nightly GROUP=gaps }
           - { name: lab, command: make test-nightly GROUP=lab }

@@ -14,7 +14,7 @@ import (
 // The gate runs with a Makefile in which one target fails, and the target beside it would not end for an hour.
 func TestGateEndsAtItsFirstFailure(t *testing.T) {
 	tier.Long(t)
-	const later = "test-long test-lab test-race test-js test-browser"
+	const later = "test-long test-lab test-race test-browser"
 	gate := doctest.Read(t, ".ci/run")
 	t.Chdir(t.TempDir())
 	t.Setenv("MAKEFLAGS", "")

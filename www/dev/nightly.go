@@ -29,6 +29,7 @@ var groups = []group{
 	{"server-guards", isOfGuards, thenMake("mutate", "RUN=/")},
 	{"repeat", func(t test) bool { return t.tier == "fast" && slices.Contains(clusterPackages, path.Dir(t.file)) },
 		runRepeatedly},
+	{"race-and-js", isRepeatedInOtherBuilds, runInOtherBuilds},
 	{"mutants", func(t test) bool { return t.tier == "nightly" && isOfMutants(t) }, runUncached},
 	{"gaps", isOfGapSearch, runUncached},
 	{"lab", func(t test) bool {
@@ -70,6 +71,10 @@ func isOfLab(t test) bool {
 	return strings.HasPrefix(t.file, "raft/lab/") || t.module == "." && strings.HasPrefix(t.file, "www/")
 }
 
+func isRepeatedInOtherBuilds(t test) bool {
+	return t.tier != "nightly" && slices.Contains(slices.Concat(racePackages, jsPackages), path.Dir(t.file))
+}
+
 func isOfGuards(t test) bool { return path.Dir(t.file) == "raft/internal/mutation" }
 
 func isOfMutants(t test) bool { return path.Dir(t.file) == "raft/lab/tool/mutants" }
@@ -93,6 +98,13 @@ func runRepeatedly(r *testRun, tests []test) error {
 	defer func(seed string) { r.seed, r.nightly = seed, true }(r.seed)
 	r.seed, r.nightly = gateSeed, false
 	return r.goTest(r.shell, tests, "-count="+setting("ROUNDS", "12"))
+}
+
+// runInOtherBuilds runs the race and js tiers, of which the gate has only a part.
+func runInOtherBuilds(r *testRun, _ []test) error {
+	defer func() { r.nightly = true }()
+	r.nightly = false
+	return errors.Join(testRace(r), testJS(r))
 }
 
 // thenMake returns a function that runs tests and then, unless RUN or PKG has narrowed them, make with the arguments.
