@@ -72,19 +72,6 @@ func TestTourTellsACrashFromAClosedTab(t *testing.T) {
 	wantReopen(true)
 }
 
-func TestDetailsOfferToReopenOnlyTheServerThatANewTabGets(t *testing.T) {
-	tier.Browser(t)
-	t.Parallel()
-	tabs := startRoom(t, browserOptions{}).openTabs(3)
-	tabs[1].close()
-	tabs[0].front()
-	waitText(t, tabs[0], "tabraft-ring", "away", leadTimeout)
-	tabs[0].click(`tabraft-ring .server[data-role="down"] .disc`)
-	waitText(t, tabs[0], "tabraft-details button.primary", "Reopen", spreadTimeout)
-	tabs[2].close()
-	waitText(t, tabs[0], "tabraft-details button.primary", "Open another tab", leadTimeout)
-}
-
 // takeTour follows the first page's tour with mouse and keyboard, and checks what is drawn after each step.
 func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 	first := c.openTab()
@@ -153,7 +140,7 @@ func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 	waitText(t, tb, tourStep, "Bring "+closed+" back", spreadTimeout)
 	lookAtTour(t, tb, "5 write again")
 	tb.click(`tabraft-ring .server[data-role="down"] .disc`)
-	waitText(t, tb, "tabraft-details button.primary", "Reopen", spreadTimeout)
+	waitText(t, tb, "tabraft-details button.primary", "Open another tab", spreadTimeout)
 	reopened := tb.clickToOpen("tabraft-details button.primary")
 	tabs = append(survivors, reopened)
 	c.waitCluster(3, tabs...)

@@ -48,7 +48,6 @@ export function beginTour(): void {
 /** What a step's button does. */
 export type Action =
   | { kind: "open" }
-  | { kind: "reopen"; member: Member }
   | { kind: "enter"; line: string }
   | { kind: "cut"; member: Member }
   | { kind: "heal" }
@@ -207,13 +206,13 @@ function reopen({ state, crashed }: Scene, news: string): Detour {
     return { title: `Restart ${first.name}`, text: `${news} ${first.name} has crashed. Press Restart in its tab.` };
   const absent = state.members.filter(isAway),
     // A new tab cannot bring back a server that is stored in another browser.
-    member = absent.find((member) => mayReopen(member, state));
+    isOfThisBrowser = absent.some((member) => mayReopen(member, state));
   const isOne = absent.length === 1,
     title = isOne ? `Bring ${absent[0]!.name} back` : `Bring ${absent.length} servers back`;
   // A crash in another browser, or on a page without HTTPS, looks like a closed tab.
   const advice = `If ${isOne ? "it" : "one"} only crashed, restart it in its tab.`;
-  if (!member) return { title, text: `${news} A server returns only in the browser where it ran. ${advice}` };
-  return { title, text: `${news} ${advice}`, action: isOne ? { kind: "reopen", member } : { kind: "open" } };
+  if (!isOfThisBrowser) return { title, text: `${news} A server returns only in the browser where it ran. ${advice}` };
+  return { title, text: `${news} Each new tab runs a closed server again. ${advice}`, action: { kind: "open" } };
 }
 
 function cutLeader({ state, commands }: Scene): Step {

@@ -21,7 +21,6 @@ import {
   removalText,
   replicationText,
   roomText,
-  reopenText,
   serversText,
   staleText,
   standing,
@@ -277,12 +276,6 @@ test("the warning about a new link names the offline servers", () => {
     state({ members: [{ ...lynx, reachable: false }, otter, { ...heron, reachable: false, blocked: true }] }),
   );
   assert.match(away, /rejoin\. Away: lynx\. Send their owners the new link/);
-});
-
-test("a button promises a closed server only if a new tab is sure to get it", () => {
-  assert.equal(reopenText(1, state()), "Reopen");
-  assert.equal(reopenText(2, state()), "Open another tab");
-  assert.equal(reopenText(1, state({ quorum: { alive: 1, needed: 3, voters: 5 } })), "Open another tab");
 });
 
 test("serversText gives the connected voters and the quorum", () => {

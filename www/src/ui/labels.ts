@@ -89,14 +89,6 @@ export function reachesMajority({ quorum }: State): boolean {
   return quorum.alive >= quorum.needed;
 }
 
-/**
- * Returns the label of a button that opens a tab for a closed server. It promises that server only if it is the only
- * closed one, and if this tab would have learned of its removal.
- */
-export function reopenText(closedServers: number, state: State): string {
-  return closedServers === 1 && reachesMajority(state) ? "Reopen" : "Open another tab";
-}
-
 /** Says which tab hosts a server whose own tab is closed. Empty for all other servers. */
 export function hostText(member: Member, state: State): string {
   const { host } = member;

@@ -18,7 +18,6 @@ import {
   membersOf,
   nameOf,
   removalText,
-  reopenText,
   snapshotShare,
   staleText,
   standing,
@@ -40,7 +39,8 @@ export class ServerDetails extends HTMLElement {
   /** The IDs of the servers that have crashed in other tabs. */
   #crashed: string[] = [];
   #facts = h("dl");
-  #reopen = button("", () => openAnotherTab(), { class: "primary" });
+  /** It names no server, because the new tab may get another closed one, even one that has never joined. */
+  #reopen = button("Open another tab", () => openAnotherTab(), { class: "primary" });
   #lead = button("Make leader", () => this.#do(() => live.api?.transfer(this.#id)));
   #campaign = button(
     "Time out now",
@@ -164,9 +164,7 @@ export class ServerDetails extends HTMLElement {
     this.#campaign.hidden = !member.voter || member.role === "leader" || !there;
     this.#cut.hidden = members.length < 2 || !there || cut; // the banner has the button that heals a cut
     this.#away.hidden = there || state.role === "stopped";
-    const closed = members.filter((m) => m.transport === "" && mayReopen(m, state) && !this.#crashed.includes(m.id));
-    this.#reopen.hidden = !closed.includes(member);
-    say(this.#reopen, reopenText(closed.length, state));
+    this.#reopen.hidden = there || !mayReopen(member, state) || this.#crashed.includes(member.id);
     this.#restore.hidden = !member.self || !there || state.kept.length === 0;
     this.#snapshot.hidden = !member.self || !there;
     this.#remove.hidden = member.self && !there;

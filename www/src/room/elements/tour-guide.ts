@@ -70,8 +70,6 @@ export class TourGuide extends HTMLElement {
     switch (action.kind) {
       case "open":
         return ["Open another tab", openAnotherTab];
-      case "reopen":
-        return ["Reopen its tab", openAnotherTab];
       case "enter":
         return [action.line, () => document.querySelector<CommandConsole>("tabraft-console")!.enter(action.line)];
       case "cut":

@@ -137,8 +137,6 @@ export class Visitor {
         const page = this.#open();
         return page && promise((truth) => truth.runs(page.id));
       }
-      case "reopen":
-        return this.#open() && promise((truth) => truth.runs(action.member.id));
       case "enter": {
         const write = this.#write();
         return promise((truth) => truth.committed(write) !== undefined);
