@@ -28,8 +28,11 @@ export function requesterOf(event: ElectionEvent, self: string): string {
 
 /** Returns the parts in the order of their first events. */
 export function partsOf({ record, election, self }: ElectionSummary): Part[] {
-  const isShown = ({ peer }: ElectionEvent) => record.servers.some(({ id }) => id === peer),
-    events = record.events.filter(isShown),
+  const isOfMember = ({ peer }: ElectionEvent) => record.servers.some(({ id }) => id === peer),
+    oldTerm = oldLeaderOf(record.events, self) ? record.events[0]!.term : 0;
+  // A TimeoutNow can arrive after the election that it was meant to start.
+  const isOutdated = ({ type, term }: ElectionEvent) => type === "TimeoutNow" && term < oldTerm,
+    events = record.events.filter((event) => isOfMember(event) && !isOutdated(event)),
     loss = lossOf(events, self);
   const campaignTerms = campaignTermsOf(events, self),
     failedTerms = new Set([...campaignTerms.values()].filter((term) => term !== election.term));

@@ -104,6 +104,11 @@ test("the replay says why a server campaigned first", () => {
   assert.match(second("Owl", ["4 received Bear TimeoutNow 2"], { handover: true }), /Bear sends TimeoutNow to Owl/);
 });
 
+test("a TimeoutNow of an earlier term is not shown as the cause of an election", () => {
+  const { lines } = replay("Fox", [heartbeat, "5 received Owl TimeoutNow 1", ...campaign(400)], { absent: [] });
+  assert.match(lines[1]!, /hears no more from Bear/);
+});
+
 test("retries say whose link is cut, and who asks only after it has connected", () => {
   const retries = [
     heartbeat,
