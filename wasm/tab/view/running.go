@@ -171,8 +171,11 @@ func (f *Facts) howToCreateRoom() string {
 
 // noQuorum explains that this server cannot reach a quorum. The other servers may still form a quorum without it.
 func (f *Facts) noQuorum(s *State) (Problem, string) {
-	q := s.Quorum
-	reason := fmt.Sprintf("%d of %d servers connected, %d needed: nothing can commit here.", q.Alive, q.Voters,
+	q, counted := s.Quorum, "servers"
+	if slices.ContainsFunc(s.Members, func(m Member) bool { return !m.Voter }) {
+		counted = "voters"
+	}
+	reason := fmt.Sprintf("%d of %d %s connected, %d needed: nothing can commit here.", q.Alive, q.Voters, counted,
 		q.Needed)
 	switch s.Voting.Quorum {
 	case QuorumDynamic:

@@ -61,6 +61,12 @@ func TestProblems(t *testing.T) {
 			f.closeTab(3, 1)
 			f.closeTab(4, 1)
 		}, NoQuorum, "2 of 5 servers connected, 3 needed", ""},
+		"no quorum beside learners": {func(f *Facts) {
+			*f = *healthyFacts(5)
+			f.Node.Configuration = raft.Configuration{Voters: []raft.ID{1, 2, 3}, Learners: []raft.ID{4, 5}}
+			f.closeTab(2, 1)
+			f.closeTab(3, 1)
+		}, NoQuorum, "1 of 3 voters connected, 2 needed", ""},
 		"a partition": {func(f *Facts) { f.Teaching.Groups = [][]raft.ID{{1}, {2, 3}} }, Partition,
 			"1 of 3 servers connected, 2 needed: nothing can commit here. The network is partitioned.", ""},
 		"no leader": {func(f *Facts) { f.Node.Leader = raft.None }, NoLeader,
