@@ -72,6 +72,23 @@ func TestTourTellsACrashFromAClosedTab(t *testing.T) {
 	wantReopen(true)
 }
 
+func TestDetailsDropWhatIsNoLongerTrue(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	r := startRoom(t, browserOptions{})
+	tabs := r.openTabs(2)
+	tabs[0].front()
+	tabs[0].eval("tabraft.isolate(true)", nil)
+	waitState(t, "no leader", leadTimeout, func(s State) bool { return s.Leader == "" }, tabs...)
+	tabs[0].click(fmt.Sprintf(`tabraft-ring .server[aria-label*=%q] .disc`, tabs[1].state().Name))
+	tabs[0].clickText("tabraft-details button", "Make leader")
+	const answer = `document.querySelector("tabraft-details [role=alert]").textContent`
+	waitTrue(t, tabs[0], "a refusal", leadTimeout, answer+` !== ""`)
+	tabs[0].eval("tabraft.isolate(false)", nil)
+	r.waitCluster(2, tabs...)
+	waitTrue(t, tabs[0], "the refusal to be gone", spreadTimeout, answer+` === ""`)
+}
+
 // takeTour follows the first page's tour with mouse and keyboard, and checks what is drawn after each step.
 func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 	first := c.openTab()

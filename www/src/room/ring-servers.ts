@@ -10,8 +10,7 @@ export function serverLabels(member: Member, state: State, progress: string): Ri
   const votes = voteText(member, state);
   const removal = removalText(member);
   const stale = staleText(member);
-  // A crashed server does not know the state of the others.
-  const role = state.role === "stopped" && !member.self ? "not known" : standing(member);
+  const role = standing(member, state);
   const host = hostText(member, state);
   const facts = [
     member.self ? `, this tab` : `, ${host || linkText(member)}`,

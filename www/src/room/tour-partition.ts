@@ -1,7 +1,7 @@
 // What the tour says during a partition. Reports cross it, so each tab knows the roles on all sides.
 
 import type { Member, State } from "../client/api";
-import { isAway, namesOf, reachesMajority } from "../ui/labels";
+import { isAway, namesOf, reachesMajority, shareOfVoters } from "../ui/labels";
 import { groupOf } from "./network";
 
 export interface Partition {
@@ -53,11 +53,6 @@ function newsOfMajority(majority: readonly Member[], state: State): string {
   const who = majority.length > 2 ? shareOfVoters(majority.length, state) : namesOf(majority),
     outcome = leader ? `they go on with a newly elected leader, ${leader.name}` : "they will elect a new leader";
   return `${who} are a majority, so ${outcome}.`;
-}
-
-/** Returns "2 of 3 servers". If some servers do not vote, it says "voters". */
-export function shareOfVoters(count: number, { members, quorum }: State): string {
-  return `${count} of ${quorum.voters} ${members.every(isVoter) ? "servers" : "voters"}`;
 }
 
 /** Returns the end of the sentence about the minority, or "" if it is not known to have had the leader. */

@@ -122,6 +122,13 @@ test("the step after closing the leader offers the replay, and names the leader 
   assert.equal(step.replay?.election.leader, "D");
 });
 
+test("the second write differs from the first", () => {
+  begin("sent");
+  const scene = sceneOf({ ...afterElection, closed: "B", writes: 1 });
+  scene.commands.newestCommitted = () => ({ text: "shape = circle", term: 2 });
+  assert.deepEqual(followTour(scene)!.action, { kind: "enter", line: "put size big" });
+});
+
 test("after a detour, the tour says how to get back to its step", () => {
   walk(
     "sent",

@@ -6,10 +6,10 @@
 
 import type { Member, State } from "../client/api";
 import { remember, remembered } from "../client/web-storage";
-import { isAway, mayReopen, nameOf, namesOf, reachesMajority } from "../ui/labels";
+import { isAway, mayReopen, nameOf, namesOf, reachesMajority, shareOfVoters } from "../ui/labels";
 import type { ElectionSummary } from "./election";
 import type { RecentCommands } from "./recent-commands";
-import { describePartition, partitionOf, shareOfVoters } from "./tour-partition";
+import { describePartition, partitionOf } from "./tour-partition";
 
 /** The storage key of the stage. Its name and values are in visitors' browsers, so they must not change. */
 const key = "tabraft.welcome";
@@ -129,12 +129,14 @@ function obstacleOf(scene: Scene): Detour | undefined {
   const { state } = scene,
     partition = partitionOf(state);
   if (state.role === "stopped")
-    return { title: "This server has stopped", text: "The tour goes on when it runs again, or in another tab." };
+    return { title: "This server has stopped", text: "The tour goes on in any tab whose server runs." };
   if (state.role === "joining" || state.role === "learner") return { title: "Joining the cluster…", text: "" };
   if (partition) return { ...describePartition(partition, state), action: { kind: "heal" } };
   if (hasQuorum(state)) return undefined;
-  if (state.problem === "no-quorum" && state.members.some(isAway))
-    return reopen(scene, "Too few servers are left for a majority, so nothing can be committed.");
+  if (state.problem === "no-quorum" && state.members.some(isAway)) {
+    const majority = shareOfVoters(state.quorum.needed, state);
+    return reopen(scene, `Too few servers are left to commit anything, which takes ${majority}.`);
+  }
   return { title: "Waiting for a leader…", text: "This tab reaches no leader with a majority at the moment." };
 }
 
@@ -186,9 +188,14 @@ function afterClosing({ state, commands, election }: Scene, closed: Member): Ste
     text:
       `Only a leader can commit writes, so a majority elected ${leaderName(state)} in place of ${closed.name}, ` +
       `for a new term. ${survived}Watch the replay, and then write.`,
-    action: { kind: "enter", line: write ? "put shape circle" : "put color green" },
+    action: { kind: "enter", line: write ? secondWrite(write.text) : "put color green" },
     replay: election!,
   };
+}
+
+/** Returns a command that differs from the last one, because a server could be drawn both with and without it. */
+function secondWrite(last: string): string {
+  return last === "shape = circle" ? "put size big" : "put shape circle";
 }
 
 function afterSecondWrite(scene: Scene): Step {
@@ -212,7 +219,7 @@ function reopen({ state, crashed }: Scene, news: string): Detour {
   // A crash in another browser, or on a page without HTTPS, looks like a closed tab.
   const advice = `If ${isOne ? "it" : "one"} only crashed, restart it in its tab.`;
   if (!isOfThisBrowser) return { title, text: `${news} A server returns only in the browser where it ran. ${advice}` };
-  return { title, text: `${news} Each new tab runs a closed server again. ${advice}`, action: { kind: "open" } };
+  return { title, text: `${news} ${advice}`, action: { kind: "open" } };
 }
 
 function cutLeader({ state, commands }: Scene): Step {

@@ -278,6 +278,17 @@ test("the warning about a new link names the offline servers", () => {
   assert.match(away, /rejoin\. Away: lynx\. Send their owners the new link/);
 });
 
+test("the status counts voters if some servers do not vote", () => {
+  const { members } = state(),
+    standby = member("d4", "wren", { voter: false, role: "standby", reachable: false });
+  const status = healthyStatus(state({ members: [...members, standby], quorum: { alive: 2, needed: 2, voters: 3 } }));
+  assert.match(status, /^2 of 3 voters connected/);
+});
+
+test("a crashed server does not call the others away", () => {
+  assert.equal(standing(member("c3", "lynx", { reachable: false }), state({ role: "stopped" })), "not known");
+});
+
 test("serversText gives the connected voters and the quorum", () => {
   assert.equal(serversText(state()), "3 of 3 connected, 2 needed");
   assert.equal(
@@ -398,8 +409,8 @@ test("members, including this server, are in the same order in every tab", () =>
 });
 
 test("an unreachable server is shown as away, and an unknown server by its id", () => {
-  assert.equal(standing(member("c3", "lynx", { role: "leader", reachable: false })), "away");
-  assert.equal(standing(member("b2", "otter", { role: "stopped", self: true, reachable: false })), "stopped");
+  assert.equal(standing(member("c3", "lynx", { role: "leader", reachable: false }), state()), "away");
+  assert.equal(standing(member("b2", "otter", { role: "stopped", self: true, reachable: false }), state()), "stopped");
   assert.equal(nameOf(state(), "a1"), "heron");
   assert.equal(nameOf(state(), "0123456789abcdef"), "01234567");
 });
@@ -419,10 +430,13 @@ test("teachingText lists the settings that a lesson has changed", () => {
     "Slow motion ×10 · Without pre-vote, check-quorum",
   );
   // A server behind a partition still reports its role. A server behind a cut link does not.
-  assert.equal(standing(member("a1", "fox", { role: "leader", reachable: false, blocked: true })), "leader");
-  assert.equal(standing(member("a1", "fox", { role: "leader", reachable: false, blocked: true, stale: true })), "away");
+  assert.equal(standing(member("a1", "fox", { role: "leader", reachable: false, blocked: true }), state()), "leader");
+  assert.equal(
+    standing(member("a1", "fox", { role: "leader", reachable: false, blocked: true, stale: true }), state()),
+    "away",
+  );
   const closed = { role: "leader", reachable: false, blocked: true, transport: "" } as const;
-  assert.equal(standing(member("a1", "fox", closed)), "away", "it was closed behind the partition");
+  assert.equal(standing(member("a1", "fox", closed), state()), "away", "it was closed behind the partition");
 });
 
 test("healthyStatus counts reachable standbys, and says how many servers vote", () => {

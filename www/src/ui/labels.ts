@@ -74,8 +74,9 @@ export function isAway({ self, reachable, blocked, stale, transport }: Member): 
   return !self && !reachable && !isBehindPartition;
 }
 
-/** Returns the role to display for a member, or "away" if it is not known. */
-export function standing(member: Member): string {
+/** Returns the role to display for a member, or "away". A crashed server knows nothing about the others. */
+export function standing(member: Member, { role }: State): string {
+  if (role === "stopped" && !member.self) return "not known";
   return isAway(member) ? "away" : roleName(member.role);
 }
 
@@ -87,6 +88,11 @@ export function mayReopen(member: Member, { device, role }: State): boolean {
 /** Reports whether this tab is connected to a majority. During a change of the voters, it needs both majorities. */
 export function reachesMajority({ quorum }: State): boolean {
   return quorum.alive >= quorum.needed;
+}
+
+/** Returns "2 of 3 servers". If some servers do not vote, it says "voters". */
+export function shareOfVoters(count: number, { members, quorum }: State): string {
+  return `${count} of ${quorum.voters} ${members.every(({ voter }) => voter) ? "servers" : "voters"}`;
 }
 
 /** Says which tab hosts a server whose own tab is closed. Empty for all other servers. */
@@ -270,7 +276,7 @@ export function healthyStatus(state: State): string {
   const standbys = state.members.filter((member) => member.role === "standby" && member.reachable).length;
   const all = standbys > 0 ? `${voters + standbys} servers (${voters} vote)` : count(voters, "server");
   const servers =
-    (alive < voters ? `${alive} of ${voters} servers connected` : all) + (here > 0 ? `, ${here + 1} in this tab` : "");
+    (alive < voters ? `${shareOfVoters(alive, state)} connected` : all) + (here > 0 ? `, ${here + 1} in this tab` : "");
   const lost = lostLeader(state);
   if (lost)
     return (

@@ -6,6 +6,7 @@ import { crashedServers } from "../crashed-servers";
 import { openAnotherTab } from "../invitation";
 import { live } from "../live";
 import { cutOff } from "../network";
+import { ActionAnswer } from "./action-answer";
 import type { ForceCluster } from "./force-cluster";
 import {
   bytes,
@@ -13,6 +14,7 @@ import {
   duration,
   formatThousands,
   hostText,
+  isAway,
   linkText,
   mayReopen,
   membersOf,
@@ -48,10 +50,9 @@ export class ServerDetails extends HTMLElement {
       this.#do(async () => {
         await live.api?.campaign(this.#id);
         if (live.state?.leader && live.state.teaching.stickiness)
-          say(
-            this.#error,
-            "It has started an election, but servers that still hear from the leader refuse to vote. To change " +
-              "the leader, press “Make leader”.",
+          this.#answer.show(
+            "It was told to campaign, but servers that still hear from the leader refuse to vote. To change the " +
+              "leader, press “Make leader”.",
           );
       }),
     { title: "Its election timeout expires, and it starts an election" },
@@ -73,7 +74,7 @@ export class ServerDetails extends HTMLElement {
     this.#removal.element,
     this.#handOver.element,
   );
-  #error = h("p", { class: "trouble", role: "alert" });
+  #answer = new ActionAnswer();
   #id = "";
   #opener: Element | null = null;
   /** True if the Remove button is waiting for confirmation, so that the next click removes the server. */
@@ -105,7 +106,7 @@ export class ServerDetails extends HTMLElement {
           this.#restore,
           this.#remove,
         ),
-        this.#error,
+        this.#answer.element,
         this.#away,
         this.#facts,
         this.#settings,
@@ -130,7 +131,7 @@ export class ServerDetails extends HTMLElement {
     if (this.hidden) this.#opener = document.activeElement;
     this.#id = id;
     this.#confirming = this.hidden = false;
-    say(this.#error, "");
+    this.#answer.show("");
     if (live.state) this.#draw(live.state);
     live.redraw();
     this.#name.focus({ preventScroll: true });
@@ -153,7 +154,10 @@ export class ServerDetails extends HTMLElement {
       return;
     }
     say(this.#name, member.name);
-    say(this.#role, [standing(member), member.term === 0 ? "" : `term ${member.term}`].filter(Boolean).join(", "));
+    say(
+      this.#role,
+      [standing(member, state), member.term === 0 ? "" : `term ${member.term}`].filter(Boolean).join(", "),
+    );
     renew(
       this.#facts,
       ...factsOf(member, state).map(([name, value]) => h("div", {}, h("dt", {}, name), h("dd", {}, value))),
@@ -185,11 +189,11 @@ export class ServerDetails extends HTMLElement {
   }
 
   async #do(action: () => unknown): Promise<void> {
-    say(this.#error, "");
+    this.#answer.show("");
     try {
       await action();
     } catch (error) {
-      say(this.#error, (error as Partial<Error>).message ?? String(error));
+      this.#answer.show((error as Partial<Error>).message ?? String(error));
     }
     live.redraw();
   }
@@ -212,9 +216,9 @@ function factsOf(member: Member, state: State): [string, string][] {
     if (host) facts.push(["runs", `${host}, since its own is closed`]);
     facts.push(["link", linkText(member)]);
     if (member.ageMs !== null) facts.push(["its log", entriesText(member)]);
-    if (member.leader && standing(member) !== "away")
+    if (member.leader && !isAway(member))
       facts.push(["follows", member.leader === member.id ? "itself" : nameOf(state, member.leader)]);
-    if (member.hidden && standing(member) !== "away") facts.push(["its tab", "in the background"]);
+    if (member.hidden && !isAway(member)) facts.push(["its tab", "in the background"]);
     if (member.ageMs !== null) facts.push(["as of", staleText(member) || `${duration(member.ageMs)} ago`]);
     if (member.rttMs !== null) facts.push(["round trip", duration(member.rttMs)]);
     if (member.matchIndex !== null) facts.push(["matchIndex", `${member.matchIndex} of ${state.lastIndex}`]);
@@ -243,7 +247,8 @@ function logText(state: State): string {
 
 /** Describes the log of another server in numbers. */
 function entriesText(member: Member): string {
-  const rate = member.appliedPerSecond ? `, ${formatThousands(member.appliedPerSecond)} per second` : "";
+  const isCurrent = member.reachable && !member.stale,
+    rate = isCurrent && member.appliedPerSecond ? `, ${formatThousands(member.appliedPerSecond)} per second` : "";
   const counts = `${formatThousands(member.commitIndex)} committed, ${formatThousands(member.lastApplied)} applied`;
   return `up to ${formatThousands(member.lastIndex)}; ${counts}${rate}`;
 }

@@ -3,6 +3,7 @@
 
 import type { State, Teaching } from "../../client/api";
 import { button, h, say } from "../../ui/dom";
+import { ActionAnswer } from "./action-answer";
 import { live } from "../live";
 import { at } from "../../ui/site";
 import { membersOf } from "../../ui/labels";
@@ -15,7 +16,7 @@ const refinements = [
 ] as const;
 
 export class TeachingPanel extends HTMLElement {
-  #error = h("p", { class: "trouble", role: "alert" });
+  #answer = new ActionAnswer();
   #paces = paces.map((slow) =>
     this.#choice("radio", slow === 1 ? "off" : `×${slow}`, (on) => on && this.#teach({ slow })),
   );
@@ -42,7 +43,7 @@ export class TeachingPanel extends HTMLElement {
       h(
         "div",
         { class: "scroller" },
-        this.#error,
+        this.#answer.element,
         h("fieldset", { class: "paces" }, h("legend", {}, "Slow motion"), ...this.#paces.map((pace) => pace.element)),
         h("fieldset", {}, h("legend", {}, "Partition these servers from the rest"), this.#servers),
         h(
@@ -122,8 +123,8 @@ export class TeachingPanel extends HTMLElement {
   }
 
   #do(action: Promise<void> | undefined): void {
-    say(this.#error, "");
-    action?.catch((error: Error) => say(this.#error, error.message)).finally(() => live.redraw());
+    this.#answer.show("");
+    action?.catch((error: Error) => this.#answer.show(error.message)).finally(() => live.redraw());
   }
 
   /** Returns a checkbox or a radio button with a label. */

@@ -72,6 +72,7 @@ function tourClaims(truth: Truth, ring: Screen["ring"]): Claims {
     "all have “” now": ({ quote }) => ring.every(({ id }) => truth.has(id, quote)),
     "What if NAME keeps running": ({ servers }) => servers[0] === leader,
     "Too few servers are left": () => leader === undefined && !truth.isMajority(running),
+    "which takes N of N": ({ numbers: [needed, of] }) => needed === Math.floor(of! / 2) + 1,
     "This server has stopped": () => isAbsent(self),
     "This tab reaches no leader": () => leader === undefined || !winners.includes(self),
     "The leader still reaches a majority": () => leader !== undefined,
