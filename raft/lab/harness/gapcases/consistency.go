@@ -108,7 +108,7 @@ func (s server) sideEffect(given state, reply reflect.Value) string {
 // backUpUntilAccepted lets a leader with the given log send AppendEntries to s, and back up with the student's code
 // after each rejection. It describes whether s finally accepts a request.
 func (s server) backUpUntilAccepted(from server, term int, log []int) string {
-	from.setState(state{role: leader, currentTerm: term, log: log})
+	from.setState(state{role: leader, currentTerm: term, log: log, size: 3})
 	next := len(log)
 	for range maxRejections {
 		index := next - 1

@@ -114,6 +114,13 @@ func (s server) setState(given state) {
 			setValue(s.variable(name), reflect.ValueOf(given).Field(i))
 		}
 	}
+	// A real leader has these, so an answer may use them.
+	for _, name := range []string{"nextIndex", "matchIndex", "awaiting"} {
+		v := s.value.Elem().FieldByName(name)
+		if given.role == leader && v.Kind() == reflect.Slice && v.IsNil() {
+			s.variable(name).Set(reflect.MakeSlice(v.Type(), given.size, given.size))
+		}
+	}
 }
 
 // kill calls the student's Kill, and waits until the server's goroutines are blocked or have ended.

@@ -19,6 +19,10 @@ var rightAnswers = map[int][]string{
 `, `	if (rf.votedFor == nobody && rf.currentTerm == args.Term || rf.votedFor == args.CandidateId && rf.currentTerm == args.Term) &&
 `},
 	2: {`	rf.role, rf.currentTerm, rf.votedFor = Follower, term, -1
+`, `	if rf.role == Leader {
+		rf.awaiting[rf.me] = false
+	}
+	rf.role, rf.currentTerm, rf.votedFor = Follower, term, -1
 `},
 	3: {`	if 2*votes <= len(rf.peers) {
 		return
