@@ -109,10 +109,10 @@ func (p *progress) mayRefuse(e *event) bool {
 		return true
 	}
 	// A rival has voted for itself, even if its own requests leave only after this one has arrived.
-	ownRequest := p.lastAt(e.server, func(own *event) bool {
-		return own.kind == sent && own.args.term >= e.args.term && own.at < e.at+2*MaxDelay
+	return slices.ContainsFunc(p.history, func(own event) bool {
+		isOwnRequest := own.server == e.server && own.kind == sent
+		return isOwnRequest && own.args.term >= e.args.term && own.at < e.at+2*MaxDelay
 	})
-	return ownRequest != nil
 }
 
 // takeOffice finds a candidate that received a majority of votes in time, and did not act as leader.

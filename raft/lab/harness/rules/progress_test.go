@@ -312,3 +312,16 @@ func TestPeerThatWasNeverAskedIsNamedWithTheCallThatWaits(t *testing.T) {
 		})
 	}
 }
+
+func TestCandidateMayRefuseARivalAfterTheNetworkHasChanged(t *testing.T) {
+	inScenario(t, func(t *testing.T, p *scenario) {
+		p.rpc(0, 2, "RequestVote", voteArgs{Term: 1}, &voteReply{Term: 1})
+		p.connectAll()
+		p.rpc(1, 0, "RequestVote", voteArgs{1, 1, 0, 0}, &voteReply{Term: 1})
+		time.Sleep(2 * settleTime)
+		p.Stop()
+		if d := p.Explain(NoLeader).Diagnosis; !strings.Contains(d.Text, "has asked no other server for a vote") {
+			t.Error(d.Text)
+		}
+	})
+}
