@@ -167,7 +167,12 @@ func concurrentStarts(l *lab) {
 			return
 		}
 	}
-	l.Failf(rules.Unstable, "the term changed in each of %d tries, although nothing had failed", tries)
+	l.failEveryTry()
+}
+
+func (l *lab) failEveryTry() {
+	l.Failf(rules.Unstable, "in each of %d tries, the term changed or the leader's Start returned false, although "+
+		"nothing had failed", tries)
 }
 
 // allApplied checks that the commands 100, 101, ... were applied at the indexes that Start
@@ -296,7 +301,7 @@ func count(l *lab) {
 		after = l.countRPCs(l.oneLeader())
 	}
 	if after < 0 {
-		l.Failf(rules.Unstable, "the term changed in each of %d tries, although nothing had failed", tries)
+		l.failEveryTry()
 	}
 
 	l.Sleep(electionTimeout)

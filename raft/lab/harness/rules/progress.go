@@ -64,7 +64,7 @@ func (p *progress) firstMissingStep(kind Kind) *Finding {
 	case leads == nil:
 		return p.elect()
 	case kind == Unstable || kind == TooManyRPCs:
-		return cmp.Or(p.stepDown(), p.stayLeader())
+		return cmp.Or(p.stepDown(), p.stayLeader(), p.acceptCommand(kind, leads))
 	case kind == NoLeader && p.now-leads.at < settleTime:
 		return cmp.Or(p.reportOffice(leads), p.stayLeader())
 	case p.now-leads.at > settleTime && p.servers[leads.server].isDeposed():

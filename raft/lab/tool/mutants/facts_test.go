@@ -96,6 +96,8 @@ func TestReportSaysWhatTheMessagesShowed(t *testing.T) {
 		{Mutant{Name: "term-of-last-entry", Test: "InitialElection2A", WantText: "wrong-term-returned",
 			Patches: []Patch{{"raft.go", "rf.currentTerm, rf.role ==", "rf.termAt(rf.lastIndex()), rf.role =="}}},
 			"GetState"},
+		{Mutant{Name: "start-denies-office", Test: "ConcurrentStarts2B", WantText: "the leader's Start returned false",
+			Patches: []Patch{{"raft.go", "rf.currentTerm, true", "rf.currentTerm, false"}}}, "Start"},
 		{Mutant{Name: "candidate-claims-office", Test: "ReElection2A", WantText: "claimed to be leader of term",
 			Patches: []Patch{{"raft.go", "rf.currentTerm, rf.role == Leader", "rf.currentTerm, rf.role != Follower"}}},
 			"GetState"},
