@@ -11,6 +11,7 @@ interface Options {
   votes?: string[];
   /** The servers that are not connected at the end. */
   absent?: string[];
+  standby?: string;
 }
 
 /**
@@ -35,7 +36,13 @@ function replay(self: string, lines: string[], options: Options = {}) {
     electors: votes.join(" and "),
     record: {
       ...{ term, events, omitted: 0 },
-      servers: servers.map((id) => ({ id, name: id, voter: true, connected: !absent.includes(id), cut: false })),
+      servers: servers.map((id) => ({
+        id,
+        name: id,
+        voter: id !== options.standby,
+        connected: !absent.includes(id),
+        cut: false,
+      })),
     },
   } as ElectionSummary);
   return {
@@ -107,6 +114,14 @@ test("the replay says why a server campaigned first", () => {
 test("a TimeoutNow of an earlier term is not shown as the cause of an election", () => {
   const { lines } = replay("Fox", [heartbeat, "5 received Owl TimeoutNow 1", ...campaign(400)], { absent: [] });
   assert.match(lines[1]!, /hears no more from Bear/);
+});
+
+test("a standby is not called a follower", () => {
+  const { pictures } = replay("Wren", [heartbeat, "400 received Owl AppendEntries 3 entry"], {
+    servers: ["Bear", "Fox", "Owl", "Wren"],
+    standby: "Wren",
+  });
+  assert.equal(pictures[0]![3], "does not vote");
 });
 
 test("retries say whose link is cut, and who asks only after it has connected", () => {

@@ -22,20 +22,26 @@ export interface ReplayStep {
 export interface Replay {
   timeline: Timeline;
   steps: ReplayStep[];
+  /** For each of the timeline's servers, whether it is a voter. */
+  isVoter: boolean[];
   /** Says whose messages these are, and which are missing. */
   source: string;
 }
 
 export function replayOf(summary: ElectionSummary): Replay {
   const builder = new ReplayBuilder(summary);
-  return { timeline: builder.timeline, steps: builder.steps, source: sourceOf(summary) };
+  const isVoter = summary.record.servers.map(({ voter }) => voter);
+  return { timeline: builder.timeline, steps: builder.steps, isVoter, source: sourceOf(summary) };
 }
 
 /** Returns the label of each server at a moment, with its shorter alternatives. It is empty if the role is unknown. */
-export function labelsAt({ timeline }: Replay, { servers }: Moment): string[][] {
+export function labelsAt({ timeline, isVoter }: Replay, { servers }: Moment): string[][] {
   return servers.map((server, i) => {
     if (!server.up) return ["away"];
     const isKnown = server.term > 0 || server.role !== "follower";
+    // Other parts of the page call such a server a learner or a standby.
+    if (isKnown && !isVoter[i] && server.role === "follower" && server.votedFor === null)
+      return ["does not vote", "no vote"];
     return isKnown ? standing(server, i, (index) => timeline.servers[index]!.name) : [server.cut ? "cut off" : ""];
   });
 }

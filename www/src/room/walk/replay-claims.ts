@@ -29,8 +29,8 @@ function checkServers({ atMs, servers, sentence }: ReplayFrame, truth: Truth): F
     ];
     if (label === "away") return truth.stoppedDuring(id, atMs - openDelay, atMs + 1) ? [] : finding("it is not away");
     if (!truth.ranDuring(id, atMs - closeDelay, atMs + 1)) return finding("a closed server is drawn as running");
-    const role = /^(leader|candidate|pre-candidate|follower|voted)/.exec(label)?.[0],
-      wanted = role?.replace("-", "").replace("voted", "follower");
+    const role = /^(leader|candidate|pre-candidate|follower|voted|does not vote)/.exec(label)?.[0],
+      wanted = role?.replace("-", "").replace(/.*vote.*/, "follower");
     const roles = truth.rolesDuring(id, atMs - roleDelay, atMs + closeDelay),
       fits = roles.some((s) => s.role === wanted && (term === 0 || s.term === term));
     return !role || fits ? [] : finding("a server has another role or term");
