@@ -3,6 +3,7 @@ package tab
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"tabraft/raft"
 	"tabraft/raft/kv"
@@ -54,11 +55,15 @@ func (s *Server) Faults() *node.Faults {
 
 // Remove removes a server from the cluster, and waits until the change is committed.
 func (s *Server) Remove(ctx context.Context, id raft.ID) error {
-	inc, err := s.running()
-	if err != nil {
-		return err
+	inc, stopped := s.running()
+	if stopped != nil {
+		return stopped
 	}
-	return inc.node.Remove(ctx, id)
+	err := inc.node.Remove(ctx, id)
+	if errors.Is(err, context.DeadlineExceeded) {
+		return fmt.Errorf("no leader with a majority has confirmed the removal, which may still happen (%w)", err)
+	}
+	return err
 }
 
 // Transfer transfers leadership to a server, and waits until it leads.

@@ -3,6 +3,7 @@
 package tab
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -27,9 +28,14 @@ func TestQuorumLost(t *testing.T) {
 		w.await("it reports why nothing commits", func() bool { return last.State().Problem == "no-quorum" })
 		state := last.State()
 		want := "1 of 3 servers connected, 2 needed: nothing can commit here. " +
-			"If a tab was closed, open the room again in its browser: that brings the server back."
+			"If a tab was closed, open the room again in its browser: each new tab brings one back."
 		if state.Reason != want {
 			t.Errorf("reason %q", state.Reason)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if err := last.Remove(ctx, first.id); err == nil || !strings.HasPrefix(err.Error(), "no leader with a majority") {
+			t.Errorf("Remove: %v", err)
 		}
 		if (state.Quorum != view.Quorum{Alive: 1, Needed: 2, Voters: 3}) {
 			t.Errorf("quorum %+v", state.Quorum)

@@ -100,7 +100,7 @@ var claims = []claim{
 
 	{"1 of 3 servers connected, 2 needed: nothing can commit here.", func(f *Facts) bool { return !f.commits() && f.reached() == 1 }},
 	{"The network is partitioned.", func(f *Facts) bool { return len(f.Teaching.Groups) > 1 }},
-	{"If a tab was closed, open the room again in its browser: that brings the server back.",
+	{"If a tab was closed, open the room again in its browser: each new tab brings one back.",
 		func(f *Facts) bool { return !f.commits() && len(f.Teaching.Groups) == 0 }},
 	{"This browser has no WebRTC, so it cannot reach servers in other browsers.", func(f *Facts) bool { return f.Run.NoWebRTC }},
 	{"If the others have made a new link, ask them for it and open it in this browser.",

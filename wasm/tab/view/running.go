@@ -200,7 +200,7 @@ func (f *Facts) noQuorum(s *State) (Problem, string) {
 		return NoQuorum, reason +
 			" The signaling server still sees the others, and this server keeps trying to connect."
 	}
-	reason += " If a tab was closed, open the room again in its browser: that brings the server back."
+	reason += " If a tab was closed, open the room again in its browser: each new tab brings one back."
 	if f.limitedToBrowser() && f.summarizePeers().noWebRTC > 0 {
 		reason += " This browser has no WebRTC, so it cannot reach servers in other browsers."
 	}

@@ -33,13 +33,13 @@ func (s *State) stop(why Stopped, kind signaling.Kind) {
 
 // explainStop explains why a server is not running, and what the user can do.
 func explainStop(why Stopped, kind signaling.Kind) string {
-	removed, again, left, share := "Its data is kept for a week. Reload to join as a new server.",
+	removed, again, left, share := "Its data is kept for a week. Reload to join as another server.",
 		"Reload the tab to try again.", "This tab is being closed.", ", or this site's share of it"
 	if kind == signaling.KindNative {
 		removed, again, left, share = "To join as a new one, start it with a new directory.",
 			"Start it again to try again.", "This server is shutting down.", ""
 	} else if why.Resumes {
-		removed = "Its data is kept for a week. This tab joins as a new server. If it does not, reload it."
+		removed = "Its data is kept for a week. This tab joins as another server. If it does not, reload it."
 	}
 	switch why.Problem {
 	case Starting:

@@ -19,10 +19,10 @@ func TestMessagesOfAStoppedServer(t *testing.T) {
 		{Starting, nil, "is starting.", "is starting."},
 		{Crashed, nil, "Restart it and watch it catch up.", "Restart it and watch it catch up."},
 		{Left, nil, "This tab is being closed.", "This server is shutting down."},
-		{Removed, nil, "is kept for a week. Reload to join as a new server.", "start it with a new directory."},
-		{Replaced, nil, "is kept for a week. Reload to join as a new server.", "start it with a new directory."},
-		{Copied, nil, "is kept for a week. Reload to join as a new server.", "start it with a new directory."},
-		{Restored, nil, "is kept for a week. Reload to join as a new server.", "start it with a new directory."},
+		{Removed, nil, "is kept for a week. Reload to join as another server.", "start it with a new directory."},
+		{Replaced, nil, "is kept for a week. Reload to join as another server.", "start it with a new directory."},
+		{Copied, nil, "is kept for a week. Reload to join as another server.", "start it with a new directory."},
+		{Restored, nil, "is kept for a week. Reload to join as another server.", "start it with a new directory."},
 		{Founded, errors.New("it founds"), "nothing has changed. Reload the tab to try again.", "nothing has changed. Start it again to try again."},
 		{Storage, causeError(CauseFull), "This server resumes automatically when there is space. (the storage is full)",
 			"Start it again to try again. (the storage is full)"},
@@ -47,7 +47,7 @@ func TestTabReportsThatItRejoinsAutomatically(t *testing.T) {
 	for _, problem := range []Problem{Removed, Replaced, Copied, Restored} {
 		f := Facts{Kind: signaling.KindTab, Stopped: Stopped{Problem: problem, Resumes: true}}
 		s := f.State()
-		if !strings.Contains(s.Reason, "This tab joins as a new server.") {
+		if !strings.Contains(s.Reason, "This tab joins as another server.") {
 			t.Errorf("%s: %q", problem, s.Reason)
 		}
 		checkDisplayable(t, s.Problem, s.Reason)
