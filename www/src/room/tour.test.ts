@@ -133,7 +133,7 @@ test("after a detour, the tour says how to get back to its step", () => {
   walk(
     "sent",
     [{ writes: 2, closed: "C" }, "3 Bring C back"],
-    [{ writes: 1, closed: "BC", leader: "" }, "3 Bring 2 servers back"],
+    [{ writes: 1, closed: "BC", leader: "" }, "3 Bring back a majority"],
     [{ writes: 1, cut: "C" }, "3 Heal the partition"],
     [{ writes: 1, servers: "ABCDE", closed: "E" }, "3 Close the leader's tab"],
     [{ ...afterElection, writes: 1 }, "3 Close the leader's tab"],

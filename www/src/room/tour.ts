@@ -215,7 +215,8 @@ function reopen({ state, crashed }: Scene, news: string): Detour {
     // A new tab cannot bring back a server that is stored in another browser.
     isOfThisBrowser = absent.some((member) => mayReopen(member, state));
   const isOne = absent.length === 1,
-    title = isOne ? `Bring ${absent[0]!.name} back` : `Bring ${absent.length} servers back`;
+    ofSeveral = reachesMajority(state) ? `Bring ${absent.length} servers back` : "Bring back a majority",
+    title = isOne ? `Bring ${absent[0]!.name} back` : ofSeveral;
   // A crash in another browser, or on a page without HTTPS, looks like a closed tab.
   const advice = `If ${isOne ? "it" : "one"} only crashed, restart it in its tab.`;
   if (!isOfThisBrowser) return { title, text: `${news} A server returns only in the browser where it ran. ${advice}` };

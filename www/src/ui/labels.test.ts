@@ -152,7 +152,7 @@ const claims: readonly [says: RegExp, isTrue: (s: State, reached: Member[]) => b
   [/^Looking for the room's other servers\./, (s, reached) => s.role === "joining" || reached.length < 2],
   [/^3 servers(?=[,.])/, (_, reached) => reached.length === 3],
   [/^(\d) of 3 servers connected/, (s, reached) => reached.length === s.quorum.alive && reached.length < 3],
-  [/^, \d in this tab/, (_, reached) => reached.some((member) => member.host === "b2")],
+  [/^, \d of them in this tab/, (_, reached) => reached.some((member) => member.host === "b2")],
   [/^, this tab leads/, (s) => s.leader === "b2"],
   [/^, heron leads/, (s, reached) => s.leader === "a1" && reached.some((member) => member.id === "a1")],
   [/^, no leader known yet/, (s) => s.leader === ""],
@@ -226,7 +226,7 @@ test("the server of a closed tab is labeled with its host tab", () => {
   );
   assert.equal(hostText({ ...lynx, host: "a1" }, back), "in heron's tab");
   assert.equal(hostText({ ...lynx, host: "b2", reachable: false }, back), "");
-  assert.equal(healthyStatus(back), "3 servers, 3 in this tab, heron leads.");
+  assert.equal(healthyStatus(back), "3 servers, 3 of them in this tab, heron leads.");
 });
 
 test("a returning user is told that the servers are their own", () => {
@@ -242,6 +242,8 @@ test("a returning user is told that the servers are their own", () => {
     welcomeBackText({ ...back, members: [otter] }, new Date(2026, 11, 19, 18)),
     "Welcome back, nothing is lost: this server is yours, from 5:32 PM.",
   );
+  const teaching = { ...back.teaching, groups: [["c3"], ["b2", "a1"]] };
+  assert.equal(welcomeBackText({ ...back, teaching }, now), "", "a server that is cut off would not be counted");
   assert.equal(welcomeBackText({ ...back, lastOpened: 0 }, now), "", "a new server");
   assert.equal(welcomeBackText({ ...back, members: [lynx, otter] }, now), "", "another tab is open");
 });
@@ -283,6 +285,10 @@ test("the status counts voters if some servers do not vote", () => {
     standby = member("d4", "wren", { voter: false, role: "standby", reachable: false });
   const status = healthyStatus(state({ members: [...members, standby], quorum: { alive: 2, needed: 2, voters: 3 } }));
   assert.match(status, /^2 of 3 voters connected/);
+  const four = { members: [...members, standby] };
+  assert.match(healthyStatus(state(four)), /^4 servers \(3 vote, 1 away\)/);
+  assert.equal(serversText(state(four)), "3 of 3 voters connected, 2 needed");
+  assert.equal(serversText(state({ ...four, role: "stopped" })), "3 voters when it stopped");
 });
 
 test("a crashed server does not call the others away", () => {
@@ -439,10 +445,10 @@ test("teachingText lists the settings that a lesson has changed", () => {
   assert.equal(standing(member("a1", "fox", closed), state()), "away", "it was closed behind the partition");
 });
 
-test("healthyStatus counts reachable standbys, and says how many servers vote", () => {
+test("healthyStatus counts standbys, and says how many servers vote", () => {
   const standby = (id: string, reachable: boolean) => member(id, id, { role: "standby", voter: false, reachable });
   const members = [...state().members, standby("d4", true), standby("e5", false)];
-  assert.equal(healthyStatus(state({ members })), "4 servers (3 vote), heron leads.");
+  assert.equal(healthyStatus(state({ members })), "5 servers (3 vote, 1 away), heron leads.");
 });
 
 test("numbers and lists are formatted as Intl formats them in English", () => {

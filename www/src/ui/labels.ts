@@ -90,9 +90,14 @@ export function reachesMajority({ quorum }: State): boolean {
   return quorum.alive >= quorum.needed;
 }
 
-/** Returns "2 of 3 servers". If some servers do not vote, it says "voters". */
-export function shareOfVoters(count: number, { members, quorum }: State): string {
-  return `${count} of ${quorum.voters} ${members.every(({ voter }) => voter) ? "servers" : "voters"}`;
+/** Returns "3 servers", or "3 voters" if there are also servers that do not vote. */
+function votersText({ members, quorum }: State): string {
+  return count(quorum.voters, members.every(({ voter }) => voter) ? "server" : "voter");
+}
+
+/** Returns "2 of 3 servers", or "2 of 3 voters". */
+export function shareOfVoters(share: number, state: State): string {
+  return `${share} of ${votersText(state)}`;
 }
 
 /** Says which tab hosts a server whose own tab is closed. Empty for all other servers. */
@@ -238,8 +243,8 @@ export function serversText(state: State): string {
   const { alive, needed, voters } = state.quorum;
   if (voters === 0) return "no cluster yet";
   return state.role === "stopped"
-    ? `${count(voters, "server")} when it stopped`
-    : `${alive} of ${voters} connected, ${needed} needed`;
+    ? `${votersText(state)} when it stopped`
+    : `${alive} of ${voters}${state.members.length > voters ? " voters" : ""} connected, ${needed} needed`;
 }
 
 /**
@@ -266,6 +271,16 @@ export function newLinkText(state: State): string {
   );
 }
 
+/** Counts the servers, and the connected ones if some are not. Missing voters matter most. */
+function connectedText(state: State): string {
+  const { alive, voters } = state.quorum,
+    all = Math.max(voters, state.members.length),
+    away = state.members.filter(isAway).length;
+  if (alive < voters) return `${shareOfVoters(alive, state)} connected`;
+  if (all === voters) return count(voters, "server");
+  return `${count(all, "server")} (${voters} ${voters === 1 ? "votes" : "vote"}${away > 0 ? `, ${away} away` : ""})`;
+}
+
 /** The status line of a healthy cluster. */
 export function healthyStatus(state: State): string {
   const { alive, needed, voters } = state.quorum;
@@ -273,10 +288,7 @@ export function healthyStatus(state: State): string {
     return "Looking for the room's other servers.";
   // The number of extra servers that this tab hosts in addition to its own.
   const here = state.members.filter((member) => hostText(member, state) === "in this tab").length;
-  const standbys = state.members.filter((member) => member.role === "standby" && member.reachable).length;
-  const all = standbys > 0 ? `${voters + standbys} servers (${voters} vote)` : count(voters, "server");
-  const servers =
-    (alive < voters ? `${shareOfVoters(alive, state)} connected` : all) + (here > 0 ? `, ${here + 1} in this tab` : "");
+  const servers = connectedText(state) + (here > 0 ? `, ${here + 1} of them in this tab` : "");
   const lost = lostLeader(state);
   if (lost)
     return (
@@ -321,7 +333,8 @@ export function replicationText(state: State): string {
 export function welcomeBackText(state: State, now: Date): string {
   const there = state.members.filter((member) => member.reachable);
   const here = there.filter((member) => member.self || hostText(member, state) === "in this tab");
-  if (state.lastOpened === 0 || here.length < there.length) return "";
+  const isPartitioned = state.teaching.groups.length > 0;
+  if (state.lastOpened === 0 || here.length < there.length || isPartitioned) return "";
   const last = new Date(state.lastOpened);
   const when =
     last.toDateString() === now.toDateString()

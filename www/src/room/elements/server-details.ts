@@ -112,6 +112,10 @@ export class ServerDetails extends HTMLElement {
         this.#settings,
       ),
     );
+    this.#remove.addEventListener("blur", () => {
+      this.#confirming = false;
+      live.redraw();
+    });
     onKey(this, (event) => {
       if (event.key === "Escape") this.#close();
     });
@@ -171,7 +175,7 @@ export class ServerDetails extends HTMLElement {
     this.#reopen.hidden = there || !mayReopen(member, state) || this.#crashed.includes(member.id);
     this.#restore.hidden = !member.self || !there || state.kept.length === 0;
     this.#snapshot.hidden = !member.self || !there;
-    this.#remove.hidden = member.self && !there;
+    this.#remove.hidden = state.role === "stopped";
     this.#settings.hidden = !member.self;
     say(this.#remove, this.#confirming ? "Remove permanently?" : "Remove");
     this.#removal.show(state.settings.removeAfterMs > 0, removalLabel(state));
