@@ -129,7 +129,8 @@ export class Visitor {
   #press(action: Action): void {
     const { tab, state } = this.#front;
     const promise = (isKept: (truth: Truth) => boolean) => void (this.#promised = { button: action.kind, isKept });
-    // If two tabs change the partition at the same time, one of the changes wins.
+    // If two tabs change the partition at the same time, one of the changes wins. A card that has not heard of a new
+    // partition yet offers a write that has to wait.
     const before = this.#truth(),
       promiseOfPartition = before.wasPartitionChanging(before.recorded.now) ? () => {} : promise;
     switch (action.kind) {
@@ -139,7 +140,7 @@ export class Visitor {
       }
       case "enter": {
         const write = this.#write();
-        return promise((truth) => truth.committed(write) !== undefined);
+        return promiseOfPartition((truth) => truth.committed(write) !== undefined);
       }
       case "cut":
         request("teach", { tab, change: { groups: cutOff(state, action.member.id) } });
