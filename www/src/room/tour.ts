@@ -218,7 +218,7 @@ function reopen({ state, crashed }: Scene, news: string): Detour {
     ofSeveral = reachesMajority(state) ? `Bring ${absent.length} servers back` : "Bring back a majority",
     title = isOne ? `Bring ${absent[0]!.name} back` : ofSeveral;
   // A crash in another browser, or on a page without HTTPS, looks like a closed tab.
-  const advice = `If ${isOne ? "it" : "one"} only crashed, restart it in its tab.`;
+  const advice = `If ${isOne ? absent[0]!.name : "one"} only crashed, restart it in its tab.`;
   if (!isOfThisBrowser) return { title, text: `${news} A server returns only in the browser where it ran. ${advice}` };
   return { title, text: `${news} ${advice}`, action: { kind: "open" } };
 }

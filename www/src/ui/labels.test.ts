@@ -152,7 +152,7 @@ const claims: readonly [says: RegExp, isTrue: (s: State, reached: Member[]) => b
   [/^Looking for the room's other servers\./, (s, reached) => s.role === "joining" || reached.length < 2],
   [/^3 servers(?=[,.])/, (_, reached) => reached.length === 3],
   [/^(\d) of 3 servers connected/, (s, reached) => reached.length === s.quorum.alive && reached.length < 3],
-  [/^, \d of them in this tab/, (_, reached) => reached.some((member) => member.host === "b2")],
+  [/^, \d in this tab/, (_, reached) => reached.some((member) => member.host === "b2")],
   [/^, this tab leads/, (s) => s.leader === "b2"],
   [/^, heron leads/, (s, reached) => s.leader === "a1" && reached.some((member) => member.id === "a1")],
   [/^, no leader known yet/, (s) => s.leader === ""],
@@ -226,7 +226,7 @@ test("the server of a closed tab is labeled with its host tab", () => {
   );
   assert.equal(hostText({ ...lynx, host: "a1" }, back), "in heron's tab");
   assert.equal(hostText({ ...lynx, host: "b2", reachable: false }, back), "");
-  assert.equal(healthyStatus(back), "3 servers, 3 of them in this tab, heron leads.");
+  assert.equal(healthyStatus(back), "3 servers, 3 in this tab, heron leads.");
 });
 
 test("a returning user is told that the servers are their own", () => {

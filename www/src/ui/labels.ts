@@ -288,7 +288,7 @@ export function healthyStatus(state: State): string {
     return "Looking for the room's other servers.";
   // The number of extra servers that this tab hosts in addition to its own.
   const here = state.members.filter((member) => hostText(member, state) === "in this tab").length;
-  const servers = connectedText(state) + (here > 0 ? `, ${here + 1} of them in this tab` : "");
+  const servers = connectedText(state) + (here > 0 ? `, ${here + 1} in this tab` : "");
   const lost = lostLeader(state);
   if (lost)
     return (

@@ -46,14 +46,14 @@ export class Reasons {
       : `${rule} No request of a lower ID arrives here before ${this.name(first)}'s turn.`;
   }
 
-  /** Says why a server campaigned first, if no connection has closed. */
+  /** Says why a server campaigned first, if no connection has closed. It may have done so unseen for a long time. */
   firstToTimeOut(request: ElectionEvent): string {
     const { self } = this.summary,
       oldLeader = oldLeaderOf(this.#events, self) ?? self,
       first = requesterOf(request, self);
     return (
-      `${this.#silence(oldLeader, first)} Each server waits for a random election timeout, and of those that this ` +
-      `tab reaches, ${this.name(first)}'s expires first.`
+      `${this.#silence(oldLeader, first)} Each server waits for a random election timeout. The first that this tab ` +
+      `sees expire is ${this.name(first)}'s.`
     );
   }
 
@@ -62,15 +62,16 @@ export class Reasons {
     if (firstCandidate === oldLeader) return `${this.name(oldLeader)} no longer leads.`;
     // A leader can get the first request before it has stepped down.
     if (oldLeader === self) return `${this.name(firstCandidate)} hears from no leader.`;
-    return `${this.name(self)} hears no more from ${this.name(oldLeader)}.`;
+    return `${this.name(self)} has heard no more from ${this.name(oldLeader)}.`;
   }
 
+  /** Says what has changed by the time of the part's last event. */
   connections({ events }: Part): string {
     const sentences = [...new Set(events.map(({ peer }) => peer))].map((peer) => {
       const changes = events.filter((event) => event.peer === peer),
         name = this.name(peer);
-      if (changes.at(-1)!.kind === "closed") return `The connection to ${name} closes.`;
-      return changes.length > 1 ? `${name} leaves and connects again.` : `${name} connects.`;
+      if (changes.at(-1)!.kind === "closed") return `The connection to ${name} has closed.`;
+      return changes.length > 1 ? `${name} has left and connected again.` : `${name} has connected.`;
     });
     return sentences.join(" ");
   }
@@ -82,7 +83,7 @@ export class Reasons {
         often = this.#often(requests),
         when = this.absentAt(events[0]!).includes(id) ? "Later, after it has connected, " : "";
       return id === self
-        ? `${this.name(id)} asks ${often} whether it could win, and gets no majority.`
+        ? `${this.name(id)} asks ${often} whether it could win, and gets no majority in time.`
         : `${when}${this.name(id)} asks this tab ${often} whether it could win.`;
     });
     return [...sentences, ...this.#obstacle(events)].join(" ");

@@ -105,15 +105,20 @@ test("the replay says why a server campaigned first", () => {
     running = { absent: [] };
   assert.match(second("Fox", [closed, "90 sent Owl RequestPreVote 3"]), /order of their IDs. Fox has the lowest/);
   assert.match(second("Fox", [closed, ...campaign(140)]), /No request of a lower ID arrives here before Owl's turn/);
-  assert.match(second("Fox", campaign(400), running), /hears no more from Bear.*random.*Owl's expires first/);
-  assert.match(second("Fox", ["400 received Bear RequestPreVote 3"], running), /Bear no longer leads.*Bear's expires/);
+  assert.match(second("Fox", campaign(400), running), /heard no more from Bear.*random.*sees expire is Owl's/);
+  assert.match(second("Fox", ["400 received Bear RequestPreVote 3"], running), /Bear no longer leads.*is Bear's/);
   assert.match(second("Owl", ["4 sent Fox RequestVote 3"], { handover: true }), /Bear has asked Owl to take over/);
   assert.match(second("Owl", ["4 received Bear TimeoutNow 2"], { handover: true }), /Bear sends TimeoutNow to Owl/);
 });
 
 test("a TimeoutNow of an earlier term is not shown as the cause of an election", () => {
   const { lines } = replay("Fox", [heartbeat, "5 received Owl TimeoutNow 1", ...campaign(400)], { absent: [] });
-  assert.match(lines[1]!, /hears no more from Bear/);
+  assert.match(lines[1]!, /heard no more from Bear/);
+});
+
+test("a follower is not drawn in its old term if a later one may have reached it unrecorded", () => {
+  const { pictures } = replay("Fox", [heartbeat, ...campaign(400, 9)], { term: 9, absent: [] });
+  assert.deepEqual([pictures[0]![1], pictures[1]![1]], ["follower", ""]);
 });
 
 test("a standby is not called a follower", () => {
@@ -143,9 +148,10 @@ test("retries are one step that says how often and why, and the picture follows 
     { lines, pictures } = replay("Fox", [...events, "30000 opened Owl", ...campaign(30_400)]);
   assert.equal(lines.length, 10);
   assert.deepEqual(lines.slice(2, 4), [
-    "90 Fox asks 43 times whether it could win, and gets no majority. Counting itself, Fox reaches 1 of 3 voters, " +
+    "90 Fox asks 43 times whether it could win, and gets no majority in time. " +
+      "Counting itself, Fox reaches 1 of 3 voters, " +
       "and needs 2.",
-    "30000 Owl connects.",
+    "30000 Owl has connected.",
   ]);
   assert.deepEqual(pictures[0], ["leader", "follower", "away"]);
   assert.deepEqual(pictures[2], ["away", "pre-candidate", "away"]);

@@ -145,8 +145,10 @@ class ReplayBuilder {
       oldLeader = requesterOf(events[0]!, this.#self),
       leader = this.#index(oldLeader);
     this.#reveal(oldLeader, { term, leader, role: "leader" });
-    // A follower stays one until its next message of a campaign.
-    if (kind === "received") this.#reveal(this.#self, { term, leader, role: "follower" }, Infinity);
+    // A follower stays in its term until its next message of a campaign, unless that shows a term in between.
+    const skipsTerm = (this.summary.record.events.find(isRequest)?.term ?? Infinity) > term + 1;
+    if (kind === "received")
+      this.#reveal(this.#self, { term, leader, role: "follower" }, skipsTerm ? roleLifetime : Infinity);
     this.#step("Last heartbeat", events, (sent) => `As the leader of term ${term}, ${sent}.`);
   }
 
@@ -174,7 +176,7 @@ class ReplayBuilder {
       return this.#step("Handover", [], () => `${asks}, so nobody waits for a timeout.`);
     }
     if (cause === "was cut off" && isSameLeader) this.#change(election.previous, { cut: true });
-    this.#step("The loss is noticed", [], () => reasons.firstToTimeOut(request));
+    this.#step("Timeout", [], () => reasons.firstToTimeOut(request));
   }
 
   /** Adds a step for many messages. It draws the first requests, and the sentence tells of all. */
