@@ -42,7 +42,7 @@ export class Reasons {
       lowest = this.#voters.find((id) => !absent.includes(id));
     const rule = "To avoid a split vote, the voters then campaign in the order of their IDs.";
     return first === lowest
-      ? `${rule} ${this.name(first)} has the lowest.`
+      ? `${rule} ${this.name(first)} has the lowest of those that are connected.`
       : `${rule} No request of a lower ID arrives here before ${this.name(first)}'s turn.`;
   }
 
@@ -52,8 +52,8 @@ export class Reasons {
       oldLeader = oldLeaderOf(this.#events, self) ?? self,
       first = requesterOf(request, self);
     return (
-      `${this.#silence(oldLeader, first)} Each server waits for a random election timeout. The first that this tab ` +
-      `sees expire is ${this.name(first)}'s.`
+      `${this.#silence(oldLeader, first)} A server campaigns after a random election timeout. The first request ` +
+      `that this tab sees is ${this.name(first)}'s.`
     );
   }
 
@@ -94,12 +94,13 @@ export class Reasons {
       candidates = this.#candidates(requests);
     const terms = requests.map(({ term }) => term),
       [first, last] = [Math.min(...terms), Math.max(...terms)];
-    const who = `${this.#names(candidates)} ${candidates.length > 1 ? "campaign" : "campaigns"}`,
-      when = first === last ? `in term ${first}` : `again and again, from term ${first} to ${last}`;
+    const names = this.#names(candidates),
+      inOneTerm = `${names} ${candidates.length > 1 ? "campaign" : "campaigns"} in term ${first}`,
+      campaigns = first === last ? inOneTerm : `From term ${first} to ${last}, there are campaigns by ${names}`;
     const isSplit = first === last && candidates.length > 1,
       why = isSplit ? ["The vote is split, because each votes for itself."] : this.#obstacle(events);
     const next = "After a random timeout, a server tries again in a higher term.";
-    return [`${who} ${when}, and this tab hears of no winner.`, ...why, next].join(" ");
+    return [`${campaigns}, and this tab hears of no winner.`, ...why, next].join(" ");
   }
 
   rival({ events }: Part): string {

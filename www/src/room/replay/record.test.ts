@@ -105,7 +105,10 @@ test("the replay says why a server campaigned first", () => {
     running = { absent: [] };
   assert.match(second("Fox", [closed, "90 sent Owl RequestPreVote 3"]), /order of their IDs. Fox has the lowest/);
   assert.match(second("Fox", [closed, ...campaign(140)]), /No request of a lower ID arrives here before Owl's turn/);
-  assert.match(second("Fox", campaign(400), running), /heard no more from Bear.*random.*sees expire is Owl's/);
+  assert.match(
+    second("Fox", campaign(400), running),
+    /heard no more from Bear.*random.*first request that this tab sees is Owl's/,
+  );
   assert.match(second("Fox", ["400 received Bear RequestPreVote 3"], running), /Bear no longer leads.*is Bear's/);
   assert.match(second("Owl", ["4 sent Fox RequestVote 3"], { handover: true }), /Bear has asked Owl to take over/);
   assert.match(second("Owl", ["4 received Bear TimeoutNow 2"], { handover: true }), /Bear sends TimeoutNow to Owl/);
@@ -172,7 +175,7 @@ test("a term without a winner is one step, and so are many", () => {
   const splits = [3, 4, 5, 6, 7].flatMap((term) => split(term, 100 * term)),
     often = replay("Fox", [...start, ...splits, ...campaign(900, 8)], { term: 8 }).lines;
   assert.equal(often.length, 9);
-  assert.match(often[2]!, /again and again, from term 3 to 7/);
+  assert.match(often[2]!, /From term 3 to 7, there are campaigns by Fox and Owl/);
 });
 
 test("the last picture has the winner's voters as followers, and no candidate", () => {

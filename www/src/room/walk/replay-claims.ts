@@ -90,9 +90,9 @@ function claimsAt({ atMs, messages, servers: drawn }: ReplayFrame, truth: Truth,
     "NAME hears from no leader": ({ servers }) => campaigns(servers[0]!),
     "NAME has the lowest": ({ servers: [id] }) =>
       campaigns(id!) && !drawn.some((other) => other.id < id! && !isAway(other.id) && asked(id!, other.id)),
-    "NAME's turn|sees expire is NAME": ({ servers }) => truth.ranDuring(servers[0]!, atMs, Infinity),
+    "NAME's turn|this tab sees is NAME": ({ servers }) => truth.ranDuring(servers[0]!, atMs, Infinity),
     "NAME has asked NAME to take over": ({ servers }) => campaigns(servers[1]!),
-    "NAMES campaigns? (in term N|again and again, from term N to N)": ({ servers, numbers: [from, to] }) =>
+    "NAMES campaigns? in term N|From term N to N, there are campaigns by NAMES": ({ servers, numbers: [from, to] }) =>
       servers.every((id) => wasCandidate(id, from!, to)),
     "requests to NAMES are dropped": ({ servers }) => servers.every((id) => truth.ranDuring(id, atMs, Infinity)),
     "NAME reaches N of N voters, and needs N": ({ numbers: [reached, , needed] }) => reached! < needed!,
