@@ -2,7 +2,7 @@
 // the room. Every tab's banner shows the active settings and a button that resets them.
 
 import type { State, Teaching } from "../../client/api";
-import { button, h, say } from "../../ui/dom";
+import { button, h } from "../../ui/dom";
 import { ActionAnswer } from "./action-answer";
 import { live } from "../live";
 import { at } from "../../ui/site";
