@@ -295,6 +295,12 @@ test("a crashed server does not call the others away", () => {
   assert.equal(standing(member("c3", "lynx", { reachable: false }), state({ role: "stopped" })), "not known");
 });
 
+test("a tab that is cut off does not know whether a standby has become a voter", () => {
+  const standby = member("d4", "wren", { voter: false, role: "standby", reachable: false, blocked: true });
+  assert.equal(standing(standby, state()), "standby");
+  assert.equal(standing(standby, state({ quorum: { alive: 1, needed: 2, voters: 3 } })), "not known");
+});
+
 test("serversText gives the connected voters and the quorum", () => {
   assert.equal(serversText(state()), "3 of 3 connected, 2 needed");
   assert.equal(

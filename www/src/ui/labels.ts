@@ -75,8 +75,11 @@ export function isAway({ self, reachable, blocked, stale, transport }: Member): 
 }
 
 /** Returns the role to display for a member, or "away". A crashed server knows nothing about the others. */
-export function standing(member: Member, { role }: State): string {
-  if (role === "stopped" && !member.self) return "not known";
+export function standing(member: Member, state: State): string {
+  if (state.role === "stopped" && !member.self) return "not known";
+  // Who votes is taken from this tab's configuration, which may be out of date while it is cut off.
+  const mayVoteByNow = !member.voter && member.blocked && !reachesMajority(state);
+  if (mayVoteByNow && !isAway(member) && ["standby", "learner"].includes(member.role)) return "not known";
   return isAway(member) ? "away" : roleName(member.role);
 }
 
