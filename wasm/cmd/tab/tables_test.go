@@ -31,6 +31,8 @@ func eventTable(events []row, types string) string {
 
 func nameOf(r row) string { return "`" + r.name + "`" }
 
+func asString(r row) string { return "`\"" + r.name + "\"`" }
+
 var callInText = regexp.MustCompile(`\b\w+\(\S*?\)(\.\w+)*`)
 
 // table returns a Markdown table whose last column is the first paragraph of each row's text.

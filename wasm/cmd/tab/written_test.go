@@ -48,7 +48,7 @@ func TestGeneratedFilesAreCurrent(t *testing.T) {
 			"events":   eventTable(events, types),
 			"codes":    table("code | what it means", code.constants("../../tab/codes.go"), nameOf),
 			"state":    table("field | what it holds", code.fields(t, "State"), nameOf),
-			"causes":   table("cause | what it means", code.constants("../../tab/view/cause.go"), nameOf),
+			"causes":   table("cause | what it means", code.constants("../../tab/view/cause.go"), asString),
 			"problems": table("problem | what it means, and what to do", code.constants("../../tab/view/problems.go"), nameOf),
 		} {
 			text = between(t, text, "<!-- "+name+": go generate ./wasm/cmd/tab -->\n\n", "\n", table)
