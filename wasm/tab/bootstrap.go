@@ -4,11 +4,13 @@ import (
 	crand "crypto/rand"
 	"errors"
 	"math/rand/v2"
+	"slices"
 
 	"tabraft/raft"
 	"tabraft/raft/kv"
 	"tabraft/raft/lineage"
 	"tabraft/raft/node/wal"
+	"tabraft/wasm/tab/view"
 )
 
 // This file writes the storage of a new cluster's first server: see force_cluster.go.
@@ -101,3 +103,15 @@ func saveAndWait(log *wal.Log, s *raft.Save) error {
 
 // newID returns a random id that is not 0.
 func newID() raft.ID { return raft.ID(rand.Uint64() | 1) }
+
+// newIDWithOwnName returns a new id whose name differs from those of other servers, unless hardly any name is left.
+func newIDWithOwnName(others []raft.ID) (id raft.ID) {
+	const maxAttempts = 100
+	for range maxAttempts {
+		id = newID()
+		if !slices.ContainsFunc(others, func(other raft.ID) bool { return view.Name(other) == view.Name(id) }) {
+			break
+		}
+	}
+	return id
+}

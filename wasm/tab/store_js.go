@@ -90,7 +90,15 @@ func (p *Page) openStore(d *disk.Disk, room client.Room) (*browserStore, error) 
 			return nil, errors.Join(append(slices.Collect(maps.Values(damaged)), err)...)
 		}
 	}
-	return p.openServer(d, room, disk.Server{ID: newID()})
+	known, err := d.InRoom(room.ID())
+	if err != nil {
+		return nil, err
+	}
+	var others []raft.ID
+	for _, s := range known {
+		others = append(others, s.ID)
+	}
+	return p.openServer(d, room, disk.Server{ID: newIDWithOwnName(others)})
 }
 
 // openServer opens a server, creating it if it is new. It returns nil if another tab has the server, or if its
