@@ -51,18 +51,13 @@ export class Reasons {
     const { self } = this.summary,
       oldLeader = oldLeaderOf(this.#events, self) ?? self,
       first = requesterOf(request, self);
-    return (
-      `${this.#silence(oldLeader, first)} A server campaigns after a random election timeout. The first request ` +
-      `that this tab sees is ${this.name(first)}'s.`
-    );
-  }
-
-  #silence(oldLeader: string, firstCandidate: string): string {
-    const { self } = this.summary;
-    if (firstCandidate === oldLeader) return `${this.name(oldLeader)} no longer leads.`;
-    // A leader can get the first request before it has stepped down.
-    if (oldLeader === self) return `${this.name(firstCandidate)} hears from no leader.`;
-    return `${this.name(self)} has heard no more from ${this.name(oldLeader)}.`;
+    const timeout =
+      "A server campaigns when its election timeout expires, normally after a random time without a heartbeat. " +
+      `The first request that this tab sees is ${this.name(first)}'s.`;
+    if (first === oldLeader) return `${this.name(oldLeader)} no longer leads. ${timeout}`;
+    // A leader can get the first request before it has stepped down, and cannot know what the candidate has heard.
+    if (oldLeader === self) return timeout;
+    return `${this.name(self)} has heard no more from ${this.name(oldLeader)}. ${timeout}`;
   }
 
   /** Says what has changed by the time of the part's last event. */

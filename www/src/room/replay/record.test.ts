@@ -95,7 +95,7 @@ test("a voter's replay of a clean election has each message as a step", () => {
 
 test("a leader that gets a request for votes is not said to have stepped down before", () => {
   const { lines } = replay("Bear", ["0 sent Fox AppendEntries 2", ...campaign(400)], { absent: [] });
-  assert.match(lines[1]!, /^400 Owl hears from no leader/);
+  assert.match(lines[1]!, /^400 A server campaigns when.*is Owl's/);
 });
 
 test("the replay says why a server campaigned first", () => {

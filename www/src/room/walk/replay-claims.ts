@@ -87,7 +87,6 @@ function claimsAt({ atMs, messages, servers: drawn }: ReplayFrame, truth: Truth,
     "NAME has( left and)? connected": ({ servers }) => runs(servers[0]!),
     "NAME (knows that its leader is gone|has heard no more from NAME)": ({ servers }) => servers[0] === truth.self,
     "NAME no longer leads": ({ servers }) => rolesAround(servers[0]!).some(({ role }) => role !== "leader"),
-    "NAME hears from no leader": ({ servers }) => campaigns(servers[0]!),
     "NAME has the lowest": ({ servers: [id] }) =>
       campaigns(id!) && !drawn.some((other) => other.id < id! && !isAway(other.id) && asked(id!, other.id)),
     "NAME's turn|this tab sees is NAME": ({ servers }) => truth.ranDuring(servers[0]!, atMs, Infinity),
