@@ -292,7 +292,7 @@ type Kept struct {
 
 // Settings are the options that can be changed while a server runs.
 type Settings struct {
-	// A leader removes a server that has been unreachable for this many milliseconds, if that makes the quorum smaller.
+	// A leader removes a server that is unreachable for this many milliseconds; a voter only to lower the quorum.
 	// 0 means never, and 1 to 999 count as 1000. A room whose quorum is not fixed keeps the 16 that left last.
 	RemoveAfterMs int64 `json:"removeAfterMs"`
 	// If true, a leader hands over leadership when its tab is closed.

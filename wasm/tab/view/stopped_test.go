@@ -17,7 +17,7 @@ func TestMessagesOfAStoppedServer(t *testing.T) {
 		tab, native string // the expected endings of the messages
 	}{
 		{Starting, nil, "is starting.", "is starting."},
-		{Crashed, nil, "Restart it and watch it catch up.", "Restart it and watch it catch up."},
+		{Crashed, nil, "another server takes its place.", "another server takes its place."},
 		{Left, nil, "This tab is being closed.", "This server is shutting down."},
 		{Removed, nil, "is kept for a week. Reload to join as another server.", "start it with a new directory."},
 		{Replaced, nil, "is kept for a week. Reload to join as another server.", "start it with a new directory."},

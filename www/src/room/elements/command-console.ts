@@ -145,7 +145,7 @@ async function run(command: ServerCommand, began: number): Promise<string> {
       const { removeAfterMs } = await api.settings({ removeAfterMs: command.seconds * 1000 });
       return removeAfterMs === 0
         ? "unreachable servers are not removed"
-        : `servers that are unreachable for ${duration(removeAfterMs)} are removed if that makes the quorum smaller`;
+        : `servers that are unreachable for ${duration(removeAfterMs)} are removed; voters only if the quorum shrinks`;
     }
     case "remove": {
       const server = findServer(membersOf(state), command.server);
