@@ -269,8 +269,10 @@ export class Gaps {
       return first && !this.#areRight(first);
     });
     if (!restored || failing.length === 0) return answers;
-    const isOfService = failing.every((gap) => ofService.includes(gap)),
-      asGiven = await builds.onVariant(restored, isOfService, (other) => other.rows(failing, signal, gaps));
+    const isOfService = failing.every((gap) => ofService.includes(gap));
+    const asGiven = await builds
+      .onVariant(restored, isOfService, (other) => other.rows(failing, signal, gaps))
+      .catch(() => undefined); // the answers of the student's own program still stand
     return [...(asGiven ?? []).filter((found) => this.#areRight(found)), ...answers];
   }
 
