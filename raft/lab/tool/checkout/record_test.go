@@ -209,7 +209,7 @@ func TestStaleEntry(t *testing.T) {
 	time.Sleep(5 * time.Second)
 }`
 	want(t, recorded(t, files, "raft")("StaleEntry"), suite.Failed,
-		"`rf.termAt(prev) > prevTerm` was false", "in (*Raft).merge")
+		"`rf.termAt(prev) > prevTerm` was false", "in (*Raft).AppendEntries")
 }
 
 func TestRecordingNamesTheLineOfACheckoutsService(t *testing.T) {
