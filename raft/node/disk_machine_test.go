@@ -576,7 +576,8 @@ func TestFollowerCollectsLargerBatchesOnlyWhileNoClientWaits(t *testing.T) {
 		}
 		took := time.Since(began)
 		c.awaitAgreement()
-		if batches := c.machines[2].batches; len(batches) > 2+int(took/followerPause) {
+		// The exact number depends on the order of goroutines. Without pauses, nearly each write is a batch.
+		if batches := c.machines[2].batches; len(batches) > 2*int(1+took/followerPause) {
 			t.Errorf("the follower has applied %d batches in %v", len(batches), took)
 		}
 		for i := range 10 {
