@@ -56,8 +56,12 @@ func (q *chainBuilder) addWaitingHeartbeat(at time.Duration) {
 }
 
 // addWaitingCounter adds the line at which the function that counts votes waited for a channel, if the event's reply
-// did not wake it up. It reports whether there is such a line. leads selects the lines that take office.
+// was sent on a channel and did not wake it up. It reports whether there is such a line. leads selects the lines that
+// take office.
 func (q *chainBuilder) addWaitingCounter(leads siteFilter) bool {
+	if !slices.ContainsFunc(q.ranFor(q.event), func(e *record.Execution) bool { return e.Sends }) {
+		return false
+	}
 	ran := q.ranBetween(q.event.at-reactionTime, q.event.at+maxTakeOverTime)
 	toOffice := leadingTo(leads)
 	counts := func(s *record.Site) bool {
@@ -86,7 +90,12 @@ func isOfAwaitedGroup(e *event) bool {
 		return false
 	}
 	line := origin.Step.Last
-	return calls("Wait")(line.Site) && line.InFunction(calls("Add")) != nil
+	group, waits := strings.CutSuffix(line.Text, ".Wait()")
+	// A sync.Cond has Wait too, but neither of these methods.
+	addsToGroup := func(s *record.Site) bool {
+		return strings.HasPrefix(s.Text, group+".Add(") || strings.HasPrefix(s.Text, group+".Go(")
+	}
+	return waits && line.InFunction(addsToGroup) != nil
 }
 
 // callsInTurn reports whether a goroutine has gone from one peer's reply straight to a request for another peer.

@@ -147,6 +147,70 @@ func TestReportSaysWhatTheMessagesShowed(t *testing.T) {
 	}
 }
 
+// Each of these Rafts waits in a correct way, and has a bug elsewhere.
+func TestHarmlessWaitIsNotBlamed(t *testing.T) {
+	tier.Lab(t)
+	countsInSelect := []Patch{
+		{"election.go", "\tvotes := 1\n", `votes := 1
+	granted := make(chan bool, len(rf.peers))
+	go func() {
+		for {
+			select {
+			case <-granted:
+				rf.mu.Lock()
+				if rf.role == Candidate && rf.currentTerm == args.Term {
+					votes++
+					rf.becomeLeaderWith(votes)
+				}
+				rf.mu.Unlock()
+			case <-time.After(electionTimeoutMin):
+				return
+			}
+		}
+	}()
+`},
+		{"election.go", "args, &votes)", "args, granted)"},
+		{"election.go", "votes *int)", "granted chan bool)"},
+		{"election.go", "\t*votes++\n\trf.becomeLeaderWith(*votes)\n", "\tgranted <- true\n"},
+	}
+	// This leader waits for a sync.Cond, and the Add in its function is that of time.Time.
+	pausesOnCond := []Patch{
+		{"leader.go", "import (\n", "import (\n\t\"sync\"\n"},
+		{"leader.go", "\t\t\t\trf.replicate(peer)\n", `next := rf.nextIndex[peer]
+			args := &AppendEntriesArgs{term, rf.me, next - 1, rf.termAt(next - 1), rf.entriesFrom(next), rf.commitIndex}
+			go rf.sendEntries(peer, args)
+`},
+		{"leader.go", "\t\trf.mu.Unlock()\n\t\ttime.Sleep(heartbeatInterval)", `now := time.Now()
+		due := now.Add(heartbeatInterval)
+		pause := sync.NewCond(&rf.mu)
+		time.AfterFunc(time.Until(due), func() {
+			rf.mu.Lock()
+			defer rf.mu.Unlock()
+			pause.Signal()
+		})
+		pause.Wait()
+		rf.mu.Unlock()`},
+	}
+	all := []Mutant{
+		{Name: "select-needs-all-votes", Test: "ReElection2A",
+			Patches: append(slices.Clone(countsInSelect),
+				Patch{"election.go", "votes <= len(rf.peers)/2", "votes < len(rf.peers)"})},
+		{Name: "select-gets-no-vote", Test: "InitialElection2A",
+			Patches: append(slices.Clone(countsInSelect),
+				Patch{"election.go", "rf.currentTerm != args.Term ||", "rf.currentTerm == args.Term ||"})},
+		{Name: "cond-gets-no-signal", Test: "FailNoAgree2B",
+			Patches: append(slices.Clone(pausesOnCond),
+				Patch{"leader.go", "pause.Signal()", "if rf.lastIndex() < 2 {\npause.Signal()\n}"})},
+	}
+	programs := buildRecorded(t, all)
+	for _, m := range all {
+		first, report := m.firstPlace(t, programs)
+		if first == "" || strings.Contains(report, "waited here") {
+			t.Errorf("%s starts in %q:\n%s", m.Name, first, report)
+		}
+	}
+}
+
 func TestLoopThatSpinsIsNamed(t *testing.T) {
 	tier.Lab(t)
 	neverCommits := Patch{"leader.go", "n > rf.commitIndex &&", "n > rf.commitIndex+1 &&"}
