@@ -90,13 +90,9 @@ func (p *Page) openStore(d *disk.Disk, room client.Room) (*browserStore, error) 
 			return nil, errors.Join(append(slices.Collect(maps.Values(damaged)), err)...)
 		}
 	}
-	known, err := d.InRoom(room.ID())
+	others, err := serversInRoom(d, room.ID())
 	if err != nil {
 		return nil, err
-	}
-	var others []raft.ID
-	for _, s := range known {
-		others = append(others, s.ID)
 	}
 	return p.openServer(d, room, disk.Server{ID: newIDWithOwnName(others)})
 }
@@ -166,12 +162,15 @@ func (p *Page) openExtraStore(d *disk.Disk, room client.Room, id raft.ID) (*brow
 }
 
 // otherServers returns the room's other servers in this browser's storage, most recently used first.
-func (h *browserStore) otherServers() (ids []raft.ID, err error) {
-	known, err := h.disk.InRoom(h.meta().Room)
+func (h *browserStore) otherServers() ([]raft.ID, error) {
+	ids, err := serversInRoom(h.disk, h.meta().Room)
+	return slices.DeleteFunc(ids, func(id raft.ID) bool { return id == h.ID() }), err
+}
+
+func serversInRoom(d *disk.Disk, room string) (ids []raft.ID, err error) {
+	known, err := d.InRoom(room)
 	for _, s := range known {
-		if s.ID != h.ID() {
-			ids = append(ids, s.ID)
-		}
+		ids = append(ids, s.ID)
 	}
 	return ids, err
 }
