@@ -156,6 +156,8 @@ test("a visitor who returns with one tab is asked for more, before any tab is to
     [{ writes: 1, hosted: "C" }, "3 Open another tab"],
     [{ writes: 1 }, "3 Close the leader's tab"],
   );
+  assert.doesNotMatch(stepAt("sent", { writes: 1, hosted: "BC" }).text, /may first bring back/);
+  assert.match(stepAt("sent", { writes: 1, hosted: "B", closed: "C" }).text, /may first bring back/);
 });
 
 test("there is no tour on a page whose link names no room", () => {

@@ -148,7 +148,9 @@ function missingTabsOf(state: State): Detour | undefined {
   if (hosted.length > 0) {
     const who = `${namesOf(hosted)} ${hosted.length > 1 ? "run" : "runs"}`,
       text = `${who} in another server's tab for now. To be closed alone, each server needs a tab of its own.`;
-    return { title: "Open another tab", text, action };
+    const mayGetOther = state.members.some((member) => isAway(member) && mayReopen(member, state)),
+      order = mayGetOther ? " A new tab may first bring back a server that is away." : "";
+    return { title: "Open another tab", text: text + order, action };
   }
   if (voters >= minVoters) return undefined;
   return {
