@@ -10,6 +10,7 @@ import {
   formatList,
   formatThousands,
   hostText,
+  logSummary,
   linkText,
   logSentence,
   logText,
@@ -229,6 +230,15 @@ test("the server of a closed tab is labeled with its host tab", () => {
   assert.equal(healthyStatus(back), "3 servers, 3 in this tab, heron leads.");
 });
 
+test("a compacted log is counted alike before and after a crash", () => {
+  const compacted = state({ firstIndex: 91, lastIndex: 100, commitIndex: 98 }),
+    crashed = { ...compacted, role: "stopped" as const };
+  assert.equal(logSummary(compacted, 100), "10 entries, 2 pending");
+  assert.equal(logSummary(crashed, 100), "10 entries in storage");
+  assert.equal(logSummary(crashed, 97), "10 entries, 3 not shown");
+  assert.equal(logSummary(crashed, 0), "10 entries, 10 not shown");
+});
+
 test("a returning user is told that the servers are their own", () => {
   const [lynx, otter, heron] = state().members as [Member, Member, Member];
   const now = new Date(2026, 11, 20, 9),
@@ -241,6 +251,10 @@ test("a returning user is told that the servers are their own", () => {
   assert.equal(
     welcomeBackText({ ...back, members: [otter] }, new Date(2026, 11, 19, 18)),
     "Welcome back, nothing is lost: this server is yours, from 5:32 PM.",
+  );
+  assert.equal(
+    welcomeBackText({ ...back, members: [{ ...lynx, reachable: false }, ...back.members.slice(1)] }, now),
+    "Welcome back, nothing is lost: this tab runs 2 of the 3 servers from December 19.",
   );
   const teaching = { ...back.teaching, groups: [["c3"], ["b2", "a1"]] };
   assert.equal(welcomeBackText({ ...back, teaching }, now), "", "a server that is cut off would not be counted");

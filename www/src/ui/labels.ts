@@ -228,6 +228,16 @@ export function voteText(member: Member, state: State): string {
   return state.votes.refused.includes(member.id) ? "refused" : "no answer yet";
 }
 
+/** Counts the entries of this server's log. `lastShown` is the newest index that the page has read from the server. */
+export function logSummary({ role, firstIndex, lastIndex, commitIndex }: State, lastShown: number): string {
+  if (lastIndex === 0) return "empty";
+  const entries = count(lastIndex - firstIndex + 1, "entry", "entries");
+  if (role !== "stopped")
+    return `${entries}, ${lastIndex > commitIndex ? `${lastIndex - commitIndex} pending` : "all committed"}`;
+  const unread = lastIndex - Math.max(lastShown, firstIndex - 1);
+  return unread > 0 ? `${entries}, ${unread} not shown` : `${entries} in storage`;
+}
+
 /** Describes which entries the snapshot covers, and which of them have been discarded from the log. Empty without a
  * snapshot. */
 export function compactedText(state: State): string {
@@ -281,7 +291,9 @@ function connectedText(state: State): string {
     away = state.members.filter(isAway).length;
   if (alive < voters) return `${shareOfVoters(alive, state)} connected`;
   if (all === voters) return count(voters, "server");
-  return `${count(all, "server")} (${voters} ${voters === 1 ? "votes" : "vote"}${away > 0 ? `, ${away} away` : ""})`;
+  const details = [voters === 1 ? "1 votes" : `${voters} vote`];
+  if (away > 0) details.push(`${away} away`);
+  return `${count(all, "server")} (${details.join(", ")})`;
 }
 
 /** The status line of a healthy cluster. */
@@ -343,8 +355,9 @@ export function welcomeBackText(state: State, now: Date): string {
     last.toDateString() === now.toDateString()
       ? last.toLocaleTimeString("en", { hour: "numeric", minute: "2-digit" })
       : last.toLocaleDateString("en", { day: "numeric", month: "long" });
-  return (
-    `Welcome back, nothing is lost: ` +
-    `${here.length === 1 ? "this server is" : `these ${here.length} servers are`} yours, from ${when}.`
-  );
+  const all = state.members.length;
+  if (here.length < all)
+    return `Welcome back, nothing is lost: this tab runs ${here.length} of the ${all} servers from ${when}.`;
+  const servers = all === 1 ? "this server is" : `these ${all} servers are`;
+  return `Welcome back, nothing is lost: ${servers} yours, from ${when}.`;
 }

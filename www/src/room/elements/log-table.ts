@@ -4,7 +4,7 @@
 import type { LogEntry, State } from "../../client/api";
 import { button, h, say, set } from "../../ui/dom";
 import { live } from "../live";
-import { compactedText, count, formatThousands } from "../../ui/labels";
+import { compactedText, formatThousands, logSummary } from "../../ui/labels";
 
 /** The largest number of entries in the table. Older ones are removed. */
 const maxRows = 200;
@@ -229,19 +229,7 @@ export class LogTable extends HTMLElement {
   }
 
   #summarize(state: State, first: number): void {
-    const open = state.lastIndex - state.commitIndex,
-      unread = state.lastIndex - Math.max(0, ...this.#rows.keys());
-    say(
-      this.#summary,
-      state.lastIndex === 0
-        ? "empty"
-        : state.role === "stopped"
-          ? unread > 0
-            ? `${count(state.lastIndex, "entry", "entries")}, ${unread} not shown`
-            : `${count(state.lastIndex, "entry", "entries")} in storage`
-          : `${count(state.lastIndex - state.firstIndex + 1, "entry", "entries")}, ` +
-            `${open <= 0 ? "all committed" : `${open} pending`}`,
-    );
+    say(this.#summary, logSummary(state, Math.max(0, ...this.#rows.keys())));
     const hidden =
       first > Math.max(1, state.firstIndex)
         ? `Entries ${formatThousands(state.firstIndex)}–${formatThousands(first - 1)} are not shown.`
