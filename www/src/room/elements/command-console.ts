@@ -131,7 +131,7 @@ async function run(command: ServerCommand, began: number): Promise<string> {
     }
     case "heal":
       await api.partition([]);
-      return "the partition is healed";
+      return state.teaching.groups.length > 0 ? "the partition is healed" : "there is no partition to heal";
     case "transfer": {
       const server = findServer(membersOf(state), command.server);
       await api.transfer(server.id);

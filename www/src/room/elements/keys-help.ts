@@ -32,6 +32,7 @@ const terms: readonly [word: string, meaning: string][] = [
   ["pending", "stored here, but not known to be committed"],
   ["no-op", "the empty entry with which a leader begins its term"],
   ["learner", "a new server that copies the log before it votes"],
+  ["standby", "a learner that waits until a voter is needed; at most five vote"],
   ["joint", "old and new members must both form a majority"],
 ];
 

@@ -50,7 +50,7 @@ export class MapTable extends HTMLElement {
         ? ["Lost in the crash. A restart rebuilds it from the snapshot and the log."]
         : state.role === "stopped"
           ? ["This server has stopped, so its copy of the data is unavailable."]
-          : ["Nothing stored yet. Try ", h("code", {}, "put color green"), "."]),
+          : ["This server's copy has no keys. Try ", h("code", {}, "put color green"), "."]),
     );
     this.#show(await live.api!.first().catch(() => ({ count: 0, entries: [] })), first);
   }

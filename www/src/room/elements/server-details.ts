@@ -35,8 +35,8 @@ export class ServerDetails extends HTMLElement {
   #away = h(
     "p",
     { class: "away" },
-    "It has crashed, its tab is closed, or its computer sleeps. After a crash, press Restart in its tab. After " +
-      "closing, each new tab in its browser brings back one of the closed servers.",
+    "It has crashed, its tab is closed, or its computer is asleep or offline. After a crash, press Restart in its " +
+      "tab. After closing, each new tab in its browser brings back one of the closed servers.",
   );
   /** The IDs of the servers that have crashed in other tabs. */
   #crashed: string[] = [];
