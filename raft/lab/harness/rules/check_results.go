@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// This file checks the term that Start or GetState returns on a leader. Few tests notice a wrong one, such as the
-// skeleton's -1, but every later conclusion about that leader and its entries would be wrong too.
+// This file checks the term that Start or GetState returns. Few tests notice a wrong one, such as the
+// skeleton's -1, but every later conclusion about that server and its entries would be wrong too.
 
 // realTerm returns the term of a server whose Start or GetState has just said that it leads the given term. The two
 // differ if the server's earlier behavior rules the returned term out. calledAt is when the call began, or 0.
@@ -32,6 +32,25 @@ func (o *Observer) realTerm(s *server, returned int, calledAt time.Duration) int
 	return known
 }
 
+// realTermOfFollower is like realTerm, for a server whose GetState has said that it does not lead. A handler may copy
+// the term into its reply without adopting it, so the server must have both voted and followed in that term.
+func (o *Observer) realTermOfFollower(s *server, returned int) int {
+	if returned >= s.term {
+		return returned
+	}
+	mayChangeTerm := func(e *event) bool { return int(e.server) == s.id && (e.isDelivery() || e.kind == restarted) }
+	i := o.events.lastBefore(o.events.next, mayChangeTerm)
+	if i < 0 {
+		return returned
+	}
+	last := o.events.at(i)
+	follows := last.accepts(appendEntries) && last.reply.term == s.term && o.before(s.termSince, o.now)
+	if follows && s.hasVoted(s.term) {
+		return s.term
+	}
+	return returned
+}
+
 // mayBeIn reports whether a term is that of the server's last request, or of a message that has reached it since. A
 // Raft with another bug can really be in that term, and then Start and GetState are right to return it.
 func (o *Observer) mayBeIn(s *server, term int) bool {
@@ -49,7 +68,9 @@ func (o *Observer) suspectResult(s *server, method string, returned, real int) {
 		return
 	}
 	shown := fmt.Sprintf("acted as leader of term %d", real)
-	if s.electedTerm < real {
+	if s.electedTerm < real && s.campaignTerm < real {
+		shown = fmt.Sprintf("replied to a leader with term %d", real)
+	} else if s.electedTerm < real {
 		shown = fmt.Sprintf("asked for votes in term %d", real)
 	}
 	o.suspect(WrongTermReturned, assumeNothing, s.id,

@@ -67,6 +67,23 @@ func TestTermFromGetStateThatNoMessageHadIsNotAFailureToStepDown(t *testing.T) {
 	})
 }
 
+func TestOldTermFromAFollowersGetStateIsItsFaultOnlyIfBothHandlersShowTheNewOne(t *testing.T) {
+	for hasVoted, want := range map[bool]Rule{true: WrongTermReturned, false: TermNotAdopted} {
+		inScenario(t, func(t *testing.T, p *scenario) {
+			if hasVoted {
+				p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
+			}
+			p.rpc(0, 2, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
+			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
+			time.Sleep(50 * time.Millisecond)
+			p.GetStateReturned(1, 1, 0, false)
+			if len(p.findings) != 1 || !p.suspects(want) {
+				t.Errorf("it has voted: %v, findings: %v", hasVoted, p.findings)
+			}
+		})
+	}
+}
+
 // These servers have other bugs or none, and may really be in the term that Start returns.
 func TestStartIsNotBlamedForATermThatItsServerMayBeIn(t *testing.T) {
 	for name, run := range map[string]func(*scenario){

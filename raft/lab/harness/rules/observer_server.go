@@ -96,10 +96,12 @@ func (o *Observer) GetStateReturned(id, incarnation, term int, isLeader bool) {
 		returned := term
 		if isLeader {
 			term = o.realTerm(s, returned, 0)
+		} else {
+			term = o.realTermOfFollower(s, returned)
 		}
 		if returned != term {
 			o.abandon(assumeGetState)
-		} else if !isLeader && o.refuted&assumeGetState != 0 { // only a leader's term can be corrected
+		} else if !isLeader && o.refuted&assumeGetState != 0 {
 			term = s.statedTerm
 			returned = term
 		}

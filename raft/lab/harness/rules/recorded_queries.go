@@ -121,12 +121,21 @@ func resultOf(method string) query {
 	}
 }
 
-// returnedTerm asks for the result of the event's call of Start or GetState.
+// returnedTerm asks for the result of the event's call of Start or GetState. If a follower's variable lacks the term of
+// its own reply, the question is why that request has not changed it.
 func returnedTerm(q *chainBuilder) {
 	if q.event.kind == started {
 		resultOf("Start")(q)
-	} else {
-		resultOf("GetState")(q)
+		return
+	}
+	resultOf("GetState")(q)
+	request := lastEvent(q.history, func(e *event) bool {
+		return e.server == q.event.server && e.at <= q.event.at && e.accepts(appendEntries)
+	})
+	term := q.valueAt(q.event.server, termVar, q.before)
+	hasTerm := term != nil && term.Int+q.events.termShift >= q.event.term
+	if request != nil && request.reply.term == q.event.term && !hasTerm {
+		q.whyUnchanged(termVar, request)
 	}
 }
 
