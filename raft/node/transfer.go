@@ -54,7 +54,7 @@ func (n *Node) beginTransfer(target raft.ID, done func(error)) {
 	case !conf.IsMember(target):
 		done(ErrNotMember)
 	case !conf.IsVoter(target):
-		done(fmt.Errorf("%w: %s is still learning the log", raft.ErrNotVoter, target))
+		done(fmt.Errorf("%w: %s is a learner", raft.ErrNotVoter, target))
 	default:
 		n.transfers = append(n.transfers, &handover{target: target, done: done, until: n.now() + n.transferTime()})
 	}

@@ -13,7 +13,7 @@ const (
 	CodeInvalid = "invalid"
 	// cas() found a different value. Nothing changed.
 	CodeMismatch = "mismatch"
-	// There was no leader for 5 s. Not executed.
+	// No leader with a majority answered for 5 s. Not executed.
 	CodeNoLeader = "no-leader"
 	// A leader received the command but did not answer within 5 s (longer on a slow network). Executed at most once.
 	CodeUncertain = "uncertain"

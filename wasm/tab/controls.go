@@ -61,10 +61,13 @@ func (s *Server) Remove(ctx context.Context, id raft.ID) error {
 	}
 	err := inc.node.Remove(ctx, id)
 	if errors.Is(err, context.DeadlineExceeded) {
-		return fmt.Errorf("no leader with a majority has confirmed the removal, which may still happen (%w)", err)
+		return reworded(err, "no leader with a majority has confirmed the removal, which may still happen")
 	}
 	return err
 }
+
+// reworded returns an error that wraps err, and has only the given message.
+func reworded(err error, message string) error { return fmt.Errorf("%s%.0w", message, err) }
 
 // Transfer transfers leadership to a server, and waits until it leads.
 func (s *Server) Transfer(ctx context.Context, id raft.ID) error {
@@ -75,6 +78,9 @@ func (s *Server) Transfer(ctx context.Context, id raft.ID) error {
 	err := inc.node.Transfer(ctx, id)
 	if errors.Is(err, node.ErrNoLeader) {
 		return newFailure(CodeNoLeader, "no leader is known at the moment")
+	}
+	if errors.Is(err, raft.ErrNotVoter) {
+		return reworded(err, view.Name(id)+" is not a voter, so it cannot lead")
 	}
 	return err
 }

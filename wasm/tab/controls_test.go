@@ -3,6 +3,7 @@
 package tab
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -132,6 +133,38 @@ func TestSnapshotReplacesAWaitingCommand(t *testing.T) {
 		}
 		if a := others[0].must(get("k")); a.Value == nil || *a.Value != "1" {
 			t.Errorf("the command took no effect: %+v", a)
+		}
+	})
+}
+
+func TestStandbyIsRefusedAsLeaderByName(t *testing.T) {
+	inRoom(t, func(t *testing.T, w *world) {
+		w.cluster(node.DefaultVoters)
+		standby := w.join()
+		w.await("it is a standby", func() bool { return standby.State().Role == view.RoleStandby })
+		err := standby.Transfer(t.Context(), standby.id)
+		want := view.Name(standby.id) + " is not a voter, so it cannot lead"
+		if !errors.Is(err, raft.ErrNotVoter) || err.Error() != want {
+			t.Error(err)
+		}
+	})
+}
+
+func TestErrorsOfALeaderWithoutAMajoritySaySo(t *testing.T) {
+	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
+		leader := w.awaitLeader(servers...)
+		inc, _ := leader.current()
+		inc.node.SetRefinements(true, false, true)
+		leader.Faults().Isolate(true)
+		if r := w.awaitReply(leader.submit(put("k", "v"))); r.err == nil ||
+			!strings.HasPrefix(r.err.Error(), "no leader with a majority answered") {
+			t.Errorf("its first write: %v", r.err)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		err := leader.Remove(ctx, without(servers, leader)[0].id)
+		if !errors.Is(err, context.DeadlineExceeded) || !strings.HasSuffix(err.Error(), "which may still happen") {
+			t.Errorf("a removal: %v", err)
 		}
 	})
 }
