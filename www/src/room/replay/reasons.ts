@@ -7,6 +7,8 @@ import { isRequest, oldLeaderOf, requesterOf, type Part } from "./parts";
 
 /** In milliseconds: how much later than another server this one may notice that a connection has closed. */
 const noticeDelay = 200;
+/** In milliseconds: a leader that was silent for less than this has missed no heartbeat. */
+const minSilence = 250;
 
 export class Reasons {
   readonly #events: readonly ElectionEvent[];
@@ -57,6 +59,8 @@ export class Reasons {
     if (first === oldLeader) return `${this.name(oldLeader)} no longer leads. ${timeout}`;
     // A leader can get the first request before it has stepped down, and cannot know what the candidate has heard.
     if (oldLeader === self) return timeout;
+    // The candidate was told to time out, or has come back from a partition.
+    if (request.atMs - this.#events[0]!.atMs < minSilence) return timeout;
     return `${this.name(self)} has heard no more from ${this.name(oldLeader)}. ${timeout}`;
   }
 
@@ -120,8 +124,9 @@ export class Reasons {
     const refusal = events.find(({ rejected }) => rejected);
     if (!refusal) return [];
     const refuser = this.name(refusal.kind === "sent" ? self : refusal.peer),
+      candidate = this.name(requesterOf(refusal, self)),
       usually = refusal.type === "RequestVoteReply" ? "has voted for another server" : "still trusts a leader";
-    return [`${refuser} refuses, which usually means that it ${usually}, or has a newer log or term.`];
+    return [`${refuser} refuses ${candidate}, usually because it ${usually}, or has a newer log or term.`];
   }
 
   /** Returns a sentence about the first requests to each server that were lost although it was connected, if any. */

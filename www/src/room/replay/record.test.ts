@@ -98,6 +98,10 @@ test("a leader that gets a request for votes is not said to have stepped down be
   assert.match(lines[1]!, /^400 A server campaigns when.*is Owl's/);
 });
 
+test("a leader that was heard just before a forced timeout is not said to be silent", () => {
+  assert.match(replay("Fox", [heartbeat, ...campaign(20)], { absent: [] }).lines[1]!, /^20 A server campaigns when/);
+});
+
 test("the replay says why a server campaigned first", () => {
   const second = (self: string, events: string[], options?: Options) =>
     replay(self, [heartbeat, ...events], options).lines[1]!;
