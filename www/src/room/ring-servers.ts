@@ -29,7 +29,7 @@ export function serverLabels(member: Member, state: State, progress: string): Ri
         : member.self
           ? [`${role}, this tab`, role === "follower" ? "this tab" : role]
           : host
-            ? [`${role}, ${host}`, host]
+            ? [`${role}, ${host}`, role === "follower" ? host : role]
             : [role],
     note: votes || progress,
     alarm: removal !== "" || stale !== "",
