@@ -6,6 +6,7 @@ import { crashedServers } from "../crashed-servers";
 import { openAnotherTab } from "../invitation";
 import { live } from "../live";
 import { cutOff } from "../network";
+import { mayTimeOut, timeOutText, timeOutTitle } from "../time-out";
 import { ActionAnswer } from "./action-answer";
 import type { ForceCluster } from "./force-cluster";
 import {
@@ -49,13 +50,11 @@ export class ServerDetails extends HTMLElement {
     () =>
       this.#do(async () => {
         await live.api?.campaign(this.#id);
-        if (live.state?.leader && live.state.teaching.stickiness)
-          this.#answer.show(
-            "It was told to campaign, but servers that still hear from the leader refuse to vote. To change the " +
-              "leader, press “Make leader”.",
-          );
+        const why = timeOutText(this.#id, live.state!),
+          advice = this.#lead.hidden ? "" : " To change the leader, press “Make leader”.";
+        this.#answer.show(why && why + advice);
       }),
-    { title: "Its election timeout expires, and it starts an election" },
+    { title: timeOutTitle },
   );
   #snapshot = button("Snapshot", () => this.#do(() => live.api?.snapshot()));
   #cut = button("Cut off", () => this.#do(() => live.api?.partition(cutOff(live.state!, this.#id))), {
@@ -79,6 +78,8 @@ export class ServerDetails extends HTMLElement {
   #opener: Element | null = null;
   /** True if the Remove button is waiting for confirmation, so that the next click removes the server. */
   #confirming = false;
+  /** The IDs of the servers whose removal has been asked for, and not yet answered. */
+  #removing = new Set<string>();
 
   connectedCallback(): void {
     this.hidden = true;
@@ -169,7 +170,7 @@ export class ServerDetails extends HTMLElement {
     const there = member.self ? member.role !== "stopped" : member.transport !== "";
     const cut = state.teaching.groups.some((group) => group.length === 1 && group[0] === this.#id);
     this.#lead.hidden = !member.voter || member.id === state.leader || !there || cut;
-    this.#campaign.hidden = !member.voter || member.role === "leader" || !there;
+    this.#campaign.hidden = !mayTimeOut(member, state);
     this.#cut.hidden = members.length < 2 || !there || cut; // the banner has the button that heals a cut
     this.#away.hidden = there || state.role === "stopped";
     this.#reopen.hidden = there || !mayReopen(member, state) || this.#crashed.includes(member.id);
@@ -177,7 +178,8 @@ export class ServerDetails extends HTMLElement {
     this.#snapshot.hidden = !member.self || !there;
     this.#remove.hidden = state.role === "stopped";
     this.#settings.hidden = !member.self;
-    say(this.#remove, this.#confirming ? "Remove permanently?" : "Remove");
+    const removeLabel = this.#removing.has(member.id) ? "Removing…" : "Remove";
+    say(this.#remove, this.#confirming ? "Remove permanently?" : removeLabel);
     this.#removal.show(state.settings.removeAfterMs > 0, removalLabel(state));
     this.#handOver.show(state.settings.handOver, "Hand over leadership when the leader's tab is closed");
   }
@@ -189,7 +191,10 @@ export class ServerDetails extends HTMLElement {
       return;
     }
     this.#confirming = false;
-    void this.#do(() => live.api?.remove(this.#id));
+    const id = this.#id;
+    this.#removing.add(id);
+    live.redraw();
+    void this.#do(() => live.api?.remove(id).finally(() => this.#removing.delete(id)));
   }
 
   async #do(action: () => unknown): Promise<void> {

@@ -5,6 +5,7 @@ import type { State, Teaching } from "../../client/api";
 import { button, h } from "../../ui/dom";
 import { ActionAnswer } from "./action-answer";
 import { live } from "../live";
+import { mayTimeOut, timeOutText, timeOutTitle } from "../time-out";
 import { at } from "../../ui/site";
 import { membersOf } from "../../ui/labels";
 
@@ -88,19 +89,21 @@ export class TeachingPanel extends HTMLElement {
         ...members.map((member) => {
           const side = this.#choice("checkbox", member.name, () => this.#partition());
           side.input.value = member.id;
-          return h(
-            "li",
-            {},
-            side.element,
-            button("Time out now", () => this.#do(live.api?.campaign(member.id)), {
-              title: `${member.name} starts an election`,
-            }),
-          );
+          const timeOut = button("Time out now", () => this.#do(this.#timeOut(member.id)), { title: timeOutTitle });
+          return h("li", {}, side.element, timeOut);
         }),
       );
     }
+    this.#servers.querySelectorAll("button").forEach((timeOut, i) => {
+      timeOut.disabled = !mayTimeOut(members[i]!, state);
+    });
     const away = new Set(teaching.groups.slice(0, -1).flat());
     for (const input of this.#partitionBoxes()) input.checked = away.has(input.value);
+  }
+
+  async #timeOut(id: string): Promise<void> {
+    await live.api?.campaign(id);
+    this.#answer.show(timeOutText(id, live.state!));
   }
 
   #partitionBoxes(): HTMLInputElement[] {

@@ -1,0 +1,29 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Member, State } from "../client/api";
+import { mayTimeOut, timeOutText } from "./time-out";
+
+function member(id: string, more: Partial<Member> = {}) {
+  const log = { term: 2, lastIndex: 9, commitIndex: 9 };
+  return { id, name: id, voter: true, role: "follower", reachable: true, ...log, ...more } as Member;
+}
+
+function state(members: Member[], stickiness = true) {
+  return { role: "follower", leader: "A", members, teaching: { stickiness } } as State;
+}
+
+test("only a running voter that does not lead can be timed out", () => {
+  const others: Partial<Member>[] = [{}, { role: "leader" }, { voter: false }, { reachable: false }];
+  assert.deepEqual(
+    others.map((more) => mayTimeOut(member("B", more), state([]))),
+    [true, false, false, false],
+  );
+});
+
+test("a timeout that changes nothing is explained", () => {
+  const healthy = [member("A"), member("B")];
+  assert.match(timeOutText("B", state(healthy)), /stickiness/);
+  assert.equal(timeOutText("B", state(healthy, false)), "");
+  const deposed = [member("A", { role: "leader", term: 3, lastIndex: 10, commitIndex: 10 }), member("B")];
+  assert.match(timeOutText("B", state(deposed, false)), /lacks committed entries/);
+});
