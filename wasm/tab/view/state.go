@@ -110,9 +110,11 @@ type State struct {
 	Storage StorageState `json:"storage"`
 	// An explanation of the current problem and what to do about it. Empty if there is none.
 	Reason string `json:"reason"`
-	// A short code for the same problem, for scripts. Empty if nothing is wrong.
+	// A short code for the same problem, for scripts. It is empty if nothing is wrong, and for the seconds in which a
+	// problem usually goes away by itself.
 	Problem Problem `json:"problem"`
-	// What keeps this server from the rest of its room, once that is known. A status's `reason` is chosen by it.
+	// What keeps this server from the rest of its room, once that is known. Choose what you tell your users by it.
+	// The status of a machine or a React hook has such a sentence in its `reason`.
 	Cause Cause `json:"cause,omitempty"` // "network" | "disconnected" | "other-tab" | "alone" | "paused"
 }
 

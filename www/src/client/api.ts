@@ -247,9 +247,11 @@ export interface State extends Standing {
   storage: { kind: string; error: string | null; cause: string };
   /** An explanation of the current problem and what to do about it. Empty if there is none. */
   reason: string;
-  /** A short code for the same problem, for scripts. Empty if nothing is wrong. */
+  /** A short code for the same problem, for scripts. It is empty if nothing is wrong, and for the seconds in which a
+   * problem usually goes away by itself. */
   problem: string;
-  /** What keeps this server from the rest of its room, once that is known. A status's `reason` is chosen by it. */
+  /** What keeps this server from the rest of its room, once that is known. Choose what you tell your users by it.
+   * The status of a machine or a React hook has such a sentence in its `reason`. */
   cause?: "network" | "disconnected" | "other-tab" | "alone" | "paused";
 }
 
