@@ -8,8 +8,8 @@ function member(id: string, more: Partial<Member> = {}) {
   return { id, name: id, voter: true, role: "follower", reachable: true, ...log, ...more } as Member;
 }
 
-function state(members: Member[], stickiness = true) {
-  return { role: "follower", leader: "A", members, teaching: { stickiness } } as State;
+function state(members: Member[], stickiness = true, groups: string[][] = []) {
+  return { role: "follower", members, quorum: { needed: 2 }, teaching: { stickiness, groups } } as State;
 }
 
 test("only a running voter that does not lead can be timed out", () => {
@@ -21,7 +21,11 @@ test("only a running voter that does not lead can be timed out", () => {
 });
 
 test("a timeout that changes nothing is explained", () => {
-  const healthy = [member("A"), member("B")];
+  const healthy = [member("A", { role: "leader" }), member("B"), member("C")];
+  assert.match(timeOutText("B", state(healthy, true, [["B"], ["A", "C"]])), /cannot reach a majority/);
+  assert.equal(timeOutText("B", state(healthy, true, [["A"], ["B", "C"]])), "", "its side has no leader");
+  const alone = [member("A", { reachable: false }), member("B"), member("C", { reachable: false })];
+  assert.match(timeOutText("B", state(alone)), /cannot reach a majority/);
   assert.match(timeOutText("B", state(healthy)), /stickiness/);
   assert.equal(timeOutText("B", state(healthy, false)), "");
   const deposed = [member("A", { role: "leader", term: 3, lastIndex: 10, commitIndex: 10 }), member("B")];

@@ -2,6 +2,7 @@
 
 import type { Member, State } from "../client/api";
 import { isAway } from "../ui/labels";
+import { groupOf } from "./network";
 
 export const timeOutTitle = "Its election timeout expires now";
 
@@ -9,15 +10,26 @@ export function mayTimeOut(member: Member, state: State): boolean {
   return member.voter && member.role !== "leader" && state.role !== "stopped" && !isAway(member);
 }
 
-/** Says why a server whose timeout has expired will not become leader, or returns "" if it may. */
-export function timeOutText(id: string, { members, leader, teaching }: State): string {
+/**
+ * Says why a server will not become leader when its timeout expires, or returns "" if it may. Pass the state before the
+ * timeout, because a server that campaigns forgets its leader.
+ */
+export function timeOutText(id: string, { members, quorum, teaching }: State): string {
   const member = members.find((other) => other.id === id);
   if (!member) return "";
-  const timedOut = `${member.name} was told to time out`;
-  // Reports cross a partition, so a server that is cut off learns what the others have committed.
-  const leaders = members.filter((other) => other.role === "leader" && !isAway(other));
-  if (leaders.some(({ commitIndex, term }) => commitIndex > member.lastIndex || term > member.term))
-    return `${timedOut}, but a server does not campaign once it knows that its log lacks committed entries.`;
-  if (leader === "" || !teaching.stickiness) return "";
+  const timedOut = `${member.name} was told to time out`,
+    voters = members.filter((other) => other.voter && !isAway(other)),
+    side = voters.filter((other) => groupOf(teaching.groups, other.id) === groupOf(teaching.groups, id));
+  if (voters.some((other) => isLeader(other) && (other.commitIndex > member.lastIndex || other.term > member.term)))
+    return (
+      `${timedOut}, but a server does not campaign if it knows that it lacks committed entries. ` +
+      "It knows that from the servers' status reports, which cross a simulated partition."
+    );
+  if (side.length < quorum.needed) return `${timedOut}, but it cannot reach a majority, so it cannot win.`;
+  if (!side.some(isLeader) || !teaching.stickiness) return "";
   return `${timedOut}, but servers that still hear from the leader refuse to vote, because of stickiness.`;
+}
+
+function isLeader({ role }: Member): boolean {
+  return role === "leader";
 }

@@ -7,19 +7,22 @@ import { live } from "../live";
 export class ActionAnswer {
   readonly element = h("p", { class: "trouble", role: "alert" });
   #situation = "";
+  /** The last known leader. A follower forgets it during a pre-vote, which changes nothing else. */
+  #leader = "";
 
   constructor() {
     live.watch((state) => {
-      if (situationOf(state) !== this.#situation) this.show("");
+      this.#leader = state.leader || this.#leader;
+      if (this.#situationOf(state) !== this.#situation) this.show("");
     });
   }
 
   show(text: string): void {
-    this.#situation = live.state ? situationOf(live.state) : "";
+    this.#situation = live.state ? this.#situationOf(live.state) : "";
     say(this.element, text);
   }
-}
 
-function situationOf({ leader, term, quorum, teaching }: State): string {
-  return JSON.stringify([leader, term, quorum.alive, teaching]);
+  #situationOf({ term, quorum, teaching }: State): string {
+    return JSON.stringify([this.#leader, term, quorum.alive, teaching]);
+  }
 }

@@ -49,9 +49,9 @@ export class ServerDetails extends HTMLElement {
     "Time out now",
     () =>
       this.#do(async () => {
-        await live.api?.campaign(this.#id);
         const why = timeOutText(this.#id, live.state!),
-          advice = this.#lead.hidden ? "" : " To change the leader, press “Make leader”.";
+          advice = this.#lead.hidden || live.state!.problem ? "" : " To change the leader, press “Make leader”.";
+        await live.api?.campaign(this.#id);
         this.#answer.show(why && why + advice);
       }),
     { title: timeOutTitle },
@@ -169,7 +169,7 @@ export class ServerDetails extends HTMLElement {
     );
     const there = member.self ? member.role !== "stopped" : member.transport !== "";
     const cut = state.teaching.groups.some((group) => group.length === 1 && group[0] === this.#id);
-    this.#lead.hidden = !member.voter || member.id === state.leader || !there || cut;
+    this.#lead.hidden = !member.voter || member.role === "leader" || !there || cut;
     this.#campaign.hidden = !mayTimeOut(member, state);
     this.#cut.hidden = members.length < 2 || !there || cut; // the banner has the button that heals a cut
     this.#away.hidden = there || state.role === "stopped";

@@ -102,8 +102,9 @@ export class TeachingPanel extends HTMLElement {
   }
 
   async #timeOut(id: string): Promise<void> {
+    const why = timeOutText(id, live.state!);
     await live.api?.campaign(id);
-    this.#answer.show(timeOutText(id, live.state!));
+    this.#answer.show(why);
   }
 
   #partitionBoxes(): HTMLInputElement[] {
