@@ -89,7 +89,7 @@ function claimsAt({ atMs, messages, servers: drawn }: ReplayFrame, truth: Truth,
     "NAME no longer leads": ({ servers }) => rolesAround(servers[0]!).some(({ role }) => role !== "leader"),
     "NAME has the lowest": ({ servers: [id] }) =>
       campaigns(id!) && !drawn.some((other) => other.id < id! && !isAway(other.id) && asked(id!, other.id)),
-    "NAME's turn|this tab sees is NAME": ({ servers }) => truth.ranDuring(servers[0]!, atMs, Infinity),
+    "this tab sees is NAME": ({ servers }) => truth.ranDuring(servers[0]!, atMs, Infinity),
     "NAME has asked NAME to take over": ({ servers }) => campaigns(servers[1]!),
     "NAMES campaigns? in term N|From term N to N, there are campaigns by NAMES": ({ servers, numbers: [from, to] }) =>
       servers.every((id) => wasCandidate(id, from!, to)),
