@@ -9,7 +9,7 @@ function member(id: string, more: Partial<Member> = {}) {
 }
 
 function state(members: Member[], stickiness = true, groups: string[][] = []) {
-  return { role: "follower", members, quorum: { needed: 2 }, teaching: { stickiness, groups } } as State;
+  return { role: "follower", members, quorum: { needed: 2 }, teaching: { stickiness, groups, preVote: true } } as State;
 }
 
 test("only a running voter that does not lead can be timed out", () => {
@@ -28,6 +28,8 @@ test("a timeout that changes nothing is explained", () => {
   assert.match(timeOutText("B", state(alone)), /cannot reach a majority/);
   assert.match(timeOutText("B", state(healthy)), /stickiness/);
   assert.equal(timeOutText("B", state(healthy, false)), "");
+  const withoutPreVote = { ...state(healthy).teaching, preVote: false };
+  assert.match(timeOutText("B", { ...state(healthy), teaching: withoutPreVote }), /makes the leader step down/);
   const deposed = [member("A", { role: "leader", term: 3, lastIndex: 10, commitIndex: 10 }), member("B")];
   assert.match(timeOutText("B", state(deposed, false)), /lacks committed entries/);
 });

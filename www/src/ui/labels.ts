@@ -353,11 +353,11 @@ export function welcomeBackText(state: State, now: Date): string {
   const last = new Date(state.lastOpened);
   const when =
     last.toDateString() === now.toDateString()
-      ? last.toLocaleTimeString("en", { hour: "numeric", minute: "2-digit" })
-      : last.toLocaleDateString("en", { day: "numeric", month: "long" });
+      ? `at ${last.toLocaleTimeString("en", { hour: "numeric", minute: "2-digit" })}`
+      : `on ${last.toLocaleDateString("en", { day: "numeric", month: "long" })}`;
   const all = state.members.length;
   if (here.length < all)
-    return `Welcome back, nothing is lost: this tab runs ${here.length} of the ${all} servers from ${when}.`;
+    return `Welcome back, nothing is lost: this tab runs ${here.length} of the ${all} servers, last opened ${when}.`;
   const servers = all === 1 ? "this server is" : `these ${all} servers are`;
-  return `Welcome back, nothing is lost: ${servers} yours, from ${when}.`;
+  return `Welcome back, nothing is lost: ${servers} yours, last opened ${when}.`;
 }

@@ -251,7 +251,7 @@ function removalLabel(state: State): string {
 function logText(state: State): string {
   const entries = count(state.lastIndex - state.firstIndex + 1, "entry", "entries");
   const from = state.firstIndex > 1 ? `, from ${formatThousands(state.firstIndex)} on` : "";
-  return `${entries}${from}; ${formatThousands(state.commitIndex)} committed`;
+  return `${entries}${from}; committed up to ${formatThousands(state.commitIndex)}`;
 }
 
 /** Describes the log of another server in numbers. */
