@@ -118,7 +118,7 @@ func thenMake(args ...string) func(*testRun, []test) error {
 		if err := runUncached(r, tests); err != nil || r.pattern+r.folder != "" {
 			return err
 		}
-		return r.with("FIRST="+r.seed+"0000").check("make", args...)
+		return r.with("SEED="+r.seed, "FIRST="+r.seed+"0000").check("make", args...)
 	}
 }
 
