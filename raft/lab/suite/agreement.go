@@ -194,6 +194,10 @@ func (l *lab) allApplied(indexes []int, term int) bool {
 			if !l.inTerm(term) {
 				return false
 			}
+			if indexes[i] == 0 {
+				l.Failf(rules.BadState, "for command %d, the leader's Start returned false or another term than for "+
+					"the first command, although GetState shows no change of term", 100+i)
+			}
 			l.Failf(rules.NoAgreement, "command %d was given to Start together with others, but was never applied",
 				100+i)
 		}
