@@ -171,8 +171,8 @@ func concurrentStarts(l *lab) {
 }
 
 func (l *lab) failEveryTry() {
-	l.Failf(rules.Unstable, "in each of %d tries, the term changed or the leader's Start returned false, although "+
-		"nothing had failed", tries)
+	l.Failf(rules.Unstable, "in each of %d tries, the term changed, or the leader's Start returned false or another "+
+		"term than GetState, although nothing had failed", tries)
 }
 
 // allApplied checks that the commands 100, 101, ... were applied at the indexes that Start

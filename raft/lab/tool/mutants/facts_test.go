@@ -110,6 +110,8 @@ func TestReportSaysWhatTheMessagesShowed(t *testing.T) {
 		{Mutant{Name: "results-swapped", Test: "ConcurrentStarts2B", WantText: "another term than for the first",
 			Patches: []Patch{{"raft.go", "rf.lastIndex(), rf.currentTerm, t", "rf.currentTerm, rf.lastIndex(), t"}}},
 			"Start"},
+		{Mutant{Name: "placeholder-in-count", Test: "Count2B", WantText: "another term than GetState",
+			Patches: []Patch{placeholder}}, "Start"},
 		{Mutant{Name: "placeholder-term", Test: "ConcurrentStarts2B", WantText: "returned term -1 from Start",
 			Patches: []Patch{placeholder}}, "Start"},
 		{Mutant{Name: "placeholder-and-other-bug", Test: "LeaderFailure2B", WantText: "returned term -1 from Start",
