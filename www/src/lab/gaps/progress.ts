@@ -108,14 +108,16 @@ export function failureOf({ runs, gaps, builds, lastingErrors }: Model): Failure
   if (error) return { title: doesNotCompile, why: `${error.file}:${error.line}: ${error.message}`, rule: "" };
   const hasCompilerFailed = builds.lastNotRunReason !== "" && builds.failed && builds.problems.length === 0;
   if (hasCompilerFailed) return { title: doesNotCompile, why: sentences(builds.lastNotRunReason), rule: "" };
-  const failed = presentFailures(runs, gaps);
   const { lastFailedCase } = gaps;
   if (lastFailedCase) {
     const { gap, row } = lastFailedCase;
     const why = `${row.case} Expected: ${row.paper}. The code gives: ${row.you}.`;
-    const finding = failed.map(({ shown }) => shown?.finding).find((found) => found?.certain);
+    // A wrong answer may break its rule only in the test of a later gap.
+    const findings = presentFailures(runs).map(({ shown }) => shown?.finding),
+      finding = findings.find((found) => found?.certain);
     return { title: `Gap ${gap.number} gets a case wrong`, why, rule: finding?.rule ?? "" };
   }
+  const failed = presentFailures(runs).filter((one) => !isOfLaterGap(one, gaps));
   const test = failed.find((one) => !one.onlyFindings) ?? failed[0];
   if (!test?.shown) return undefined;
   const { diagnosis, finding, line } = test.shown;
@@ -128,16 +130,18 @@ export function failureOf({ runs, gaps, builds, lastingErrors }: Model): Failure
   };
 }
 
-/** Returns the failed tests of the chosen part and of earlier ones that concern the student's present work. */
-function presentFailures(runs: Runs, gaps: Gaps): TestRuns[] {
-  const steps = gaps.steps();
-  const reached = gaps.current(steps)?.number ?? Infinity;
-  const isOfLaterGap = ({ test }: TestRuns) => {
-    const gap = steps.find((step) => step.test === test.name);
-    return gap !== undefined && gap.number > reached && !gap.changed;
-  };
+/** Reports whether a test belongs to a gap that the student has neither reached nor changed. */
+function isOfLaterGap({ test }: TestRuns, gaps: Gaps): boolean {
+  const steps = gaps.steps(),
+    reached = gaps.current(steps)?.number ?? Infinity,
+    gap = steps.find((step) => step.test === test.name);
+  return gap !== undefined && gap.number > reached && !gap.changed;
+}
+
+/** Returns the failed tests of the chosen part and of earlier ones. */
+function presentFailures(runs: Runs): TestRuns[] {
   // A failure of older code counts only while the page shows it, which ends when other tests have run.
   const isSuperseded = (test: TestRuns) => test.filesChanged && test !== runs.selected;
   const earlier = runs.all.filter(({ test }) => test.part < runs.part);
-  return [...runs.chosen, ...earlier].filter((test) => test.failed && !isSuperseded(test) && !isOfLaterGap(test));
+  return [...runs.chosen, ...earlier].filter((test) => test.failed && !isSuperseded(test));
 }
