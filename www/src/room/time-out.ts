@@ -27,7 +27,7 @@ export function timeOutText(id: string, { members, quorum, teaching }: State): s
     );
   if (side.length < quorum.needed) return `${timedOut}, but it cannot reach a majority, so it cannot win.`;
   if (!side.some(isLeader) || !teaching.stickiness) return "";
-  const refusal = `${timedOut}, but servers that still hear from the leader refuse to vote, because of stickiness.`;
+  const refusal = `${timedOut}, but with stickiness, a server gets no vote from those that still hear from a leader.`;
   return teaching.preVote ? refusal : `${refusal} Without pre-vote, its new term still makes the leader step down.`;
 }
 
