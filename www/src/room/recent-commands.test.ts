@@ -53,6 +53,16 @@ test("Raft's own entries never push out a user's commands", async () => {
   assert.deepEqual(await reloaded.show({}), everywhere("x = 1 committed"));
 });
 
+test("a stopped server shows its commands only if the page has read the newest ones", async () => {
+  const tab = new Tab();
+  tab.log = ["put x = 1"];
+  await tab.show({});
+  assert.equal((await tab.show({ role: "stopped" }))[0], "x = 1 committed");
+  tab.log.push("put x = 2");
+  assert.equal((await tab.show({ role: "stopped" }))[0], "");
+  assert.equal((await tab.show({}))[0], "x = 1 committed, x = 2 committed");
+});
+
 test("a closed server keeps what it had, lacks later writes, and gets them when it returns", async () => {
   const tab = new Tab();
   tab.log = ["put x = 1"];

@@ -27,6 +27,8 @@ export class RecentCommands {
   #commands: WriteEntry[] = [];
   /** The entries up to this index were applied when they were read, so they need not be read again. */
   #settled = 0;
+  /** The log's last index when it was last read. */
+  #readUpTo = 0;
   #cluster = "";
   #version = "";
   #reading: Promise<void> = Promise.resolve();
@@ -54,7 +56,15 @@ export class RecentCommands {
       this.#reading = this.#reading.then(() => this.#read(state, read)).catch(() => void (this.#version = ""));
     }
     await this.#reading;
+    // A hidden page does not read the log, and cannot catch up once its server has stopped.
+    if (state.role === "stopped" && state.lastIndex > this.#readUpTo) this.#forget();
     this.#mark(state);
+  }
+
+  #forget(): void {
+    this.#commands = [];
+    this.#settled = 0;
+    this.#version = "";
   }
 
   /** Returns the commands to draw beside a member. */
@@ -88,6 +98,7 @@ export class RecentCommands {
     // After a gap in what was read, the commands from before it may no longer be among the newest.
     const earlier = oldest === this.#settled + 1 ? this.#commands.filter(({ index }) => index <= this.#settled) : [];
     this.#commands = withoutRetries([...earlier, ...found]).slice(-maxCommands);
+    this.#readUpTo = state.lastIndex;
     // If pending commands have pushed out committed ones, a new leader may bring those back into view.
     const isFull = this.#commands.length === maxCommands,
       hasPending = this.#commands.some(({ index }) => index > state.lastApplied);

@@ -123,7 +123,7 @@ export class LogTable extends HTMLElement {
     for (const entry of entries) this.#put(entry, entry.index <= state.commitIndex);
     for (const [index, row] of this.#rows) this.#mark(row, index, state);
     this.#fold(first, state.lastIndex);
-    this.#summarize(state, first);
+    this.#summarize(state);
   }
 
   /** Reuses existing rows for these entries and removes the rest, which is faster than creating rows. */
@@ -228,7 +228,9 @@ export class LogTable extends HTMLElement {
     row.element.cells[3]!.replaceChildren(sign, h("span", {}, word));
   }
 
-  #summarize(state: State, first: number): void {
+  #summarize(state: State): void {
+    // A stopped server has only the rows that were read before, which may be none.
+    const first = this.#rows.size > 0 ? Math.min(...this.#rows.keys()) : 0;
     say(this.#summary, logSummary(state, Math.max(0, ...this.#rows.keys())));
     const hidden =
       first > Math.max(1, state.firstIndex)
