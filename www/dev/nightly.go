@@ -99,7 +99,7 @@ func runRepeatedly(r *testRun, tests []test) error {
 	return r.goTest(r.shell, tests, "-count="+setting("ROUNDS", "12"))
 }
 
-// runInOtherBuilds runs the race and js tiers, of which the gate has only a part.
+// runInOtherBuilds runs the race and js tiers, which the gate leaves out.
 func runInOtherBuilds(r *testRun, _ []test) error {
 	defer r.asInGate()()
 	return errors.Join(testRace(r), testJS(r))
