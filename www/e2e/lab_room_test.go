@@ -353,8 +353,10 @@ func TestLabRoomOfFiveInTwoBrowsers(t *testing.T) {
 	waitLabRoom(t, "one", tabs...)
 
 	panics, loops := tabs[3], tabs[4]
-	loops.startCommand("loop")
-	panics.startCommand("panic")
+	// The console would forward these commands to the leader.
+	loops.eval(`void room.start("loop").catch(() => {})`, nil)
+	panics.eval(`void room.start("panic").catch(() => {})`, nil)
+	panics.front()
 	waitText(t, panics, "section.trouble", "index out of range", labRunTimeout)
 	waitText(t, panics, "section.trouble", "raft.go:", labRunTimeout)
 	panics.labPress("section.trouble", "Restart S")
