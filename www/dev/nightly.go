@@ -95,21 +95,16 @@ func runUncached(r *testRun, tests []test) error { return r.goTest(r.shell, test
 
 // runRepeatedly runs tests exactly as `make test` does, including their seed.
 func runRepeatedly(r *testRun, tests []test) error {
-	defer r.asInGate()()
+	defer func(seed string) { r.seed, r.nightly = seed, true }(r.seed)
+	r.seed, r.nightly = gateSeed, false
 	return r.goTest(r.shell, tests, "-count="+setting("ROUNDS", "12"))
 }
 
-// runInOtherBuilds runs the race and js tiers, which the gate leaves out.
+// runInOtherBuilds runs the race and js tiers, which the gate leaves out. It keeps the fresh seed.
 func runInOtherBuilds(r *testRun, _ []test) error {
-	defer r.asInGate()()
+	defer func() { r.nightly = true }()
+	r.nightly = false
 	return errors.Join(testRace(r), testJS(r))
-}
-
-// asInGate selects the gate's seed and the short forms of tests, until the returned function is called.
-func (r *testRun) asInGate() (restore func()) {
-	seed := r.seed
-	r.seed, r.nightly = gateSeed, false
-	return func() { r.seed, r.nightly = seed, true }
 }
 
 // thenMake returns a function that runs tests and then, unless RUN or PKG has narrowed them, make with the arguments.
