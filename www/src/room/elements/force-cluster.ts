@@ -97,7 +97,7 @@ export class ForceCluster extends HTMLElement {
     say(this.#noticeTitle, `${reasons[newest.why] ?? "A server of this browser was archived"}. `);
     say(
       this.#noticeText,
-      `The data of the former server ${newest.name} is kept until ` +
+      `This browser's previous data is kept until ` +
         `${new Date(newest.until).toLocaleDateString("en", { day: "numeric", month: "long" })}, and can be restored.`,
     );
   }
