@@ -1,13 +1,13 @@
 // The button "Time out now", which a server's details and the teaching tools both have.
 
 import type { Member, State } from "../client/api";
-import { isAway } from "../ui/labels";
+import { isAway, isLeader } from "../ui/labels";
 import { groupOf } from "./network";
 
 export const timeOutTitle = "Its election timeout expires now";
 
 export function mayTimeOut(member: Member, state: State): boolean {
-  return member.voter && member.role !== "leader" && state.role !== "stopped" && !isAway(member);
+  return member.voter && !isLeader(member) && state.role !== "stopped" && !isAway(member);
 }
 
 /**
@@ -20,7 +20,8 @@ export function timeOutText(id: string, { members, quorum, teaching }: State): s
   const timedOut = `${member.name} was told to time out`,
     voters = members.filter((other) => other.voter && !isAway(other)),
     side = voters.filter((other) => groupOf(teaching.groups, other.id) === groupOf(teaching.groups, id));
-  if (voters.some((other) => isLeader(other) && (other.commitIndex > member.lastIndex || other.term > member.term)))
+  const isAhead = ({ commitIndex, term }: Member) => commitIndex > member.lastIndex || term > member.term;
+  if (voters.filter(isLeader).some(isAhead))
     return (
       `${timedOut}, but a server does not campaign if it knows that it lacks committed entries. ` +
       "It knows that from the servers' status reports, which cross a simulated partition."
@@ -29,8 +30,4 @@ export function timeOutText(id: string, { members, quorum, teaching }: State): s
   if (!side.some(isLeader) || !teaching.stickiness) return "";
   const refusal = `${timedOut}, but with stickiness, a server gets no vote from those that still hear from a leader.`;
   return teaching.preVote ? refusal : `${refusal} Without pre-vote, its new term still makes the leader step down.`;
-}
-
-function isLeader({ role }: Member): boolean {
-  return role === "leader";
 }

@@ -1,7 +1,7 @@
 // What the tour says during a partition. Reports cross it, so each tab knows the roles on all sides.
 
 import type { Member, State } from "../client/api";
-import { isAway, namesOf, reachesMajority, shareOfVoters } from "../ui/labels";
+import { isAway, isLeader, namesOf, reachesMajority, shareOfVoters } from "../ui/labels";
 import { groupOf } from "./network";
 
 export interface Partition {
@@ -74,8 +74,4 @@ function wasLeader({ id, term, role }: Member, { election }: State): boolean {
 
 function isVoter({ voter }: Member): boolean {
   return voter;
-}
-
-function isLeader({ role }: Member): boolean {
-  return role === "leader";
 }

@@ -74,6 +74,10 @@ export function isAway({ self, reachable, blocked, stale, transport }: Member): 
   return !self && !reachable && !isBehindPartition;
 }
 
+export function isLeader({ role }: Member): boolean {
+  return role === "leader";
+}
+
 /** Returns the role to display for a member, or "away". A crashed server knows nothing about the others. */
 export function standing(member: Member, state: State): string {
   if (state.role === "stopped" && !member.self) return "not known";
@@ -232,8 +236,10 @@ export function voteText(member: Member, state: State): string {
 export function logSummary({ role, firstIndex, lastIndex, commitIndex }: State, lastShown: number): string {
   if (lastIndex === 0) return "empty";
   const entries = count(lastIndex - firstIndex + 1, "entry", "entries");
-  if (role !== "stopped")
-    return `${entries}, ${lastIndex > commitIndex ? `${lastIndex - commitIndex} pending` : "all committed"}`;
+  if (role !== "stopped") {
+    const pending = lastIndex - commitIndex;
+    return pending > 0 ? `${entries}, ${pending} pending` : `${entries}, all committed`;
+  }
   const unread = lastIndex - Math.max(lastShown, firstIndex - 1);
   return unread > 0 ? `${entries}, ${unread} not shown` : `${entries} in storage`;
 }
