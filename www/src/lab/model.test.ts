@@ -466,6 +466,25 @@ test("a class does not learn of a failed test of a gap that the student has not 
   assert.equal(failureOf(model), undefined);
 });
 
+test("a wrong case is reported to the class with its rule, also if a later gap's test has found that", async () => {
+  const { model } = setUp(
+    ({ rows, test }, program) => {
+      if (rows) return caseAnswers(program);
+      return test === "Third2B" ? failed("double-vote") : { verdict: "passed" };
+    },
+    undefined,
+    help,
+  );
+  model.files.write("election.go", given[0]!.text.replace("false", "half"));
+  model.gaps.go(2);
+  await model.runs.runAll(1);
+  await settle();
+  model.gaps.go(1);
+  model.runs.choose("");
+  const failure = failureOf(model);
+  assert.deepEqual([failure?.title, failure?.rule], ["Gap 1 gets a case wrong", "double-vote"]);
+});
+
 test("a wrong case is reported to the class until a later run no longer has it", async () => {
   const { model } = setUp(
     ({ rows }, program) => (rows ? caseAnswers(program) : failed("vote-refused")),

@@ -27,6 +27,7 @@ test("a timeout that changes nothing is explained", () => {
   const alone = [member("A", { reachable: false }), member("B"), member("C", { reachable: false })];
   assert.match(timeOutText("B", state(alone)), /cannot reach a majority/);
   assert.match(timeOutText("B", state(healthy)), /stickiness/);
+  assert.doesNotMatch(timeOutText("B", state(healthy)), /refuse/, "the leader may have just gone, unknown to this tab");
   assert.equal(timeOutText("B", state(healthy, false)), "");
   const withoutPreVote = { ...state(healthy).teaching, preVote: false };
   assert.match(timeOutText("B", { ...state(healthy), teaching: withoutPreVote }), /makes the leader step down/);
