@@ -62,8 +62,8 @@ func (l *lab) agreedTerm() int {
 		if agreed == -1 {
 			agreed = term
 		} else if agreed != term {
-			l.Failf(rules.BadState, "servers disagree on the term: server %d is in term %d, others in term %d",
-				i, term, agreed)
+			l.Failf(rules.BadState, "GetState returned different terms: %d on server %d, and %d on another",
+				term, i, agreed)
 		}
 	}
 	return agreed

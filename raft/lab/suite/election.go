@@ -15,7 +15,7 @@ func initialElection(l *lab) {
 	l.Sleep(electionTimeout / 20)
 	before := l.agreedTerm()
 	if before < 1 && !l.form.Old { // the courses' tests until 2018 did not check this
-		l.Failf(rules.BadState, "the term is %d, but should be at least 1", before)
+		l.Failf(rules.BadState, "GetState returned term %d, but after an election it should be at least 1", before)
 	}
 	l.Sleep(2 * electionTimeout)
 	switch after := l.agreedTerm(); {
