@@ -3,6 +3,7 @@ package e2e
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -109,6 +110,7 @@ type anyTab interface {
 	evaluator
 	eval(expression string, out any)
 	tryEval(expression string, out any) error
+	leaveBy(script string)
 	tryState() (State, error)
 	state() State
 	log(from, to uint64) []LogEntry
@@ -140,6 +142,18 @@ func (p *pageAPI) eval(expression string, out any) {
 func (p *pageAPI) tryEval(expression string, out any) error {
 	return p.tab.evalWithin(callTimeout, expression, out)
 }
+
+// leaveBy runs JavaScript that may load another document. Chromium can lose the answer together with the old document,
+// so that is no failure. The caller waits for the page that it expects.
+func (p *pageAPI) leaveBy(script string) {
+	p.t.Helper()
+	err := p.tryEval(script, nil)
+	if err != nil && !documentIsGone.MatchString(err.Error()) {
+		p.t.Fatalf("%v: %s: %v", p.tab, shorten(script), err)
+	}
+}
+
+var documentIsGone = regexp.MustCompile("Inspected target navigated or closed|Execution context was destroyed")
 
 // tryState returns the tab's state, or an error if the tab's program is not running.
 func (p *pageAPI) tryState() (State, error) {

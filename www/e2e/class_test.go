@@ -362,13 +362,13 @@ func TestClassOfThirty(t *testing.T) {
 			if i < disrupted {
 				switch rand.IntN(4) {
 				case 0:
-					one.eval("setTimeout(() => location.reload())", nil)
+					one.leaveBy("setTimeout(() => location.reload())")
 				case 1:
 					suspensions[1].begin(one.tab)
 					time.Sleep(200 * time.Millisecond)
 					suspensions[1].wake(one.tab)
 				case 2:
-					one.eval(`setTimeout(() => location.assign("../course/"))`, nil)
+					one.leaveBy(`setTimeout(() => location.assign("../course/"))`)
 				}
 			}
 			lesson(one, round+1)

@@ -31,7 +31,7 @@ const aimScript = `(async () => {
 		event.preventDefault();
 		event.stopImmediatePropagation();
 	};
-	for (const type of ["pointerdown", "mousedown", "pointerup", "mouseup", "click"])
+	for (const type of ["pointerdown", "mousedown", "pointerup", "mouseup", "click", "auxclick"])
 		addEventListener(type, check, { capture: true, signal: guard.signal });
 	return at;
 })()`

@@ -40,3 +40,21 @@ func TestClickAimsAgainIfThePageChanges(t *testing.T) {
 		}
 	}
 }
+
+// Each script returns a promise that never settles, so its answer is always lost.
+func TestLeaveByNeedsNoAnswer(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startBrowser(t, browserOptions{}).open(startServer(t).url + "docs/")
+	waitPage := func(condition string) {
+		t.Helper()
+		waitTrue(t, tb, condition, loadTimeout, `document.readyState === "complete" && `+condition)
+	}
+	waitPage(`location.pathname === "/docs/"`)
+	tb.leaveBy(`new Promise(() => location.assign("/healthz"))`)
+	waitPage(`location.pathname === "/healthz"`)
+	tb.leaveBy(`new Promise(() => history.back())`)
+	waitPage(`location.pathname === "/docs/"`)
+	tb.leaveBy(`window.isOld = true, new Promise(() => location.reload())`)
+	waitPage(`!window.isOld`)
+}

@@ -128,7 +128,7 @@ func reloadAll[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 	c.fill(tabs[0], "before", 20)
 	ids := c.ids(tabs...)
 	for _, tb := range tabs {
-		tb.eval("setTimeout(() => location.reload()), window.e2eBeforeReload = true", nil)
+		tb.leaveBy("setTimeout(() => location.reload()), window.e2eBeforeReload = true")
 	}
 	for _, tb := range tabs {
 		waitTrue(t, tb, "a reload", loadTimeout, "!window.e2eBeforeReload && Boolean(window.tabraft)")

@@ -69,13 +69,13 @@ func TestReactGuide(t *testing.T) {
 	const again = "Matches: 11. Players: 3."
 	sees(first, again)
 	press(t, first, "New room")
-	sees(first, alone).eval("history.back()", nil)
+	sees(first, alone).leaveBy("history.back()")
 	sees(first, again)
 
 	// A link does not lead to a room that was deleted.
 	first.eval("tabraft.leave()", nil)
 	waitTrue(t, first, "the deletion", gatherTimeout, "deleteRoom(location.href).then(() => true, () => false)")
-	first.eval(`location.href = "/about"`, nil)
+	first.leaveBy(`location.href = "/about"`)
 	sees(first, alone)
 
 	// A newer version stops this page's machine, which only Game learns of.
@@ -107,7 +107,7 @@ func TestRecoveryGuideInReact(t *testing.T) {
 		t.Fatalf("the host's address is %s", link)
 	}
 	sees(guest, "List: empty")
-	guest.eval(fmt.Sprintf("location.href = %q", link), nil)
+	guest.leaveBy(fmt.Sprintf("location.href = %q", link))
 	sees(guest, rows[0][1])
 	guest.eval(`location.hash = "rules"`, nil)
 

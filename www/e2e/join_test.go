@@ -47,9 +47,10 @@ func TestJoinedPageRecovers(t *testing.T) {
 	c.put(first, "after a full disk", "yes")
 
 	// The page comes back from the back-forward cache.
-	first.eval(`addEventListener("pageshow", ({ persisted }) => { window.persisted = persisted; }), void setTimeout(() => { location = "todo.html"; })`, nil)
+	first.eval(`addEventListener("pageshow", ({ persisted }) => { window.persisted = persisted; })`, nil)
+	first.leaveBy(`location = "todo.html"`)
 	waitText(t, first, "h1", "To do", loadTimeout)
-	first.eval("void setTimeout(() => history.back())", nil)
+	first.leaveBy("history.back()")
 	waitTrue(t, first, "the page to come back from the cache", loadTimeout, "window.persisted === true")
 	c.waitLeader(identityTimeout, 1, first)
 	c.put(first, "after the Back button", "yes")

@@ -116,10 +116,10 @@ func TestLabInTwoTabs(t *testing.T) {
 				dispatchEvent(new PageTransitionEvent(type, { persisted: true }));
 			lab.write("word.go", "package raft // cached\n") // types at once`, nil)
 		one.waitStored("cached")
-		one.eval(`location.href = "../healthz"; 0`, nil)
+		one.leaveBy(`location.href = "../healthz"`)
 		waitTrue(t, one, "the other page", loadTimeout,
 			`location.pathname === "/healthz" && document.readyState === "complete"`)
-		one.eval("void setTimeout(() => history.back())", nil)
+		one.leaveBy("history.back()")
 		one.waitLab()
 		one.waitWord("cached")
 		one.writeWord("fifth")

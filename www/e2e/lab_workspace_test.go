@@ -52,7 +52,7 @@ func TestReplacingTheRaftKeepsTheServices(t *testing.T) {
 
 	for i, replace := range []func(){
 		func() { tb.fileMenu("the course's empty skeleton") },
-		func() { tb.eval(`location.assign(link)`, nil) },
+		func() { tb.leaveBy(`location.assign(link)`) },
 		func() { tb.labPress(".path", "Use the skeleton") },
 		func() {
 			tb.fileMenu("Earlier versions")

@@ -115,7 +115,7 @@ func TestFirstGapInThePage(t *testing.T) {
 	}
 	// Text typed right before a reload is kept, as are the check marks and the failed tests. The reload also interrupts
 	// a save in progress.
-	tb.eval(`lab.run("FailAgree2B", 1).then(() => {
+	tb.leaveBy(`lab.run("FailAgree2B", 1).then(() => {
 		const { put } = IDBObjectStore.prototype;
 		IDBObjectStore.prototype.put = function (...record) {
 			put.apply(this, record);
@@ -125,7 +125,7 @@ func TestFirstGapInThePage(t *testing.T) {
 			location.reload();
 		};
 		lab.write("word.go", "package raft\n");
-	}); 0`, nil)
+	}); 0`)
 	waitTrue(t, tb, "the last word and the ticks to be there after a reload", labRunTimeout, `!window.left && (() => {
 		const text = lab.save() + document.querySelector(".gaps button").ariaLabel +
 			document.querySelector("#test-FailAgree2B").textContent;

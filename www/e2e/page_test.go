@@ -242,7 +242,7 @@ func backForwardCache(t *testing.T, r *room, tb *tab) {
 	tb.navigate(r.server.url + "healthz")
 	waitTrue(t, tb, "the other page", loadTimeout,
 		`location.pathname === "/healthz" && document.readyState === "complete"`)
-	tb.eval("void setTimeout(() => history.back())", nil) // deferred, so that eval returns before the page unloads
+	tb.leaveBy("history.back()")
 	r.waitLeader(identityTimeout, 1, tb)
 	waitTrue(t, tb, "the page to come back from the cache", loadTimeout,
 		`sessionStorage.getItem("e2ePersisted") === "yes"`)

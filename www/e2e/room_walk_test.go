@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/cdproto/page"
 
 	"tabraft/raft/testkit/tier"
@@ -122,8 +121,8 @@ func (w *roomWalk) steps() []roomStep {
 			tb.rooms = []string{w.leave(tb, tb.room(), func() { tb.click("#link") })}
 		}},
 		{"reload after a router has dropped the invitation", func(tb *walkTab) {
-			const script = `history.pushState(history.state, "", "routed"), location.reload()`
-			tb.rooms = []string{w.leave(tb, tb.room(), func() { tb.eval(script, nil) })}
+			reload := func() { tb.leaveBy(`history.pushState(history.state, "", "routed"), location.reload()`) }
+			tb.rooms = []string{w.leave(tb, tb.room(), reload)}
 		}},
 		{"go back", w.goBack},
 		{"follow a link with a target", inNewTab(func(tb *walkTab) { tb.click("#blank") })},
@@ -252,7 +251,7 @@ func (w *roomWalk) goBack(tb *walkTab) {
 		w.openInvitation(tb)
 	}
 	tb.rooms = tb.rooms[:len(tb.rooms)-1]
-	tb.eval("history.back()", nil)
+	tb.leaveBy("history.back()")
 	w.waitChange(tb, tb.room())
 	w.load(tb, tb.room(), func() { tb.click("#link") })
 }
@@ -293,12 +292,5 @@ func (w *roomWalk) drop(tb *walkTab) *tab {
 }
 
 func middleClick(tb *tab, selector string) {
-	var at struct{ X, Y float64 }
-	tb.eval(fmt.Sprintf(`(({ x, y }) => ({ x: x + 3, y: y + 3 }))(document.querySelector(%q).getBoundingClientRect())`,
-		selector), &at)
-	for _, kind := range []input.DispatchMouseEventType{input.DispatchMouseEventTypeMousePressed,
-		input.DispatchMouseEventTypeMouseReleased} {
-		mustCall(tb, input.DispatchMouseEvent, input.DispatchMouseEventParams{Type: kind, X: at.X, Y: at.Y,
-			Button: "middle", ClickCount: 1})
-	}
+	clickOn(tb.t, tb, firstMatch(selector), func(at point) { tb.pressButton("middle", at) })
 }

@@ -102,7 +102,7 @@ func (w *listWalk) steps() []listStep {
 		{"follow an invitation, and go back", func() {
 			previous := w.current
 			w.followInvitation()
-			w.eval("history.back()", nil)
+			w.leaveBy("history.back()")
 			w.expect(previous)
 		}},
 		{"sign in", w.signIn},
@@ -159,7 +159,7 @@ func (w *listWalk) signIn() {
 		}
 		fmt.Fprint(response, `<!doctype html><form method="post"><button>Sign in</button></form>`)
 	}))
-	w.eval(fmt.Sprintf("location.href = %q", provider), nil)
+	w.leaveBy(fmt.Sprintf("location.href = %q", provider))
 	press(w.t, w.tab, "Sign in")
 	w.expect(w.current)
 }

@@ -98,7 +98,7 @@ func (w *roomWalk) routerSteps() []roomStep {
 		{"follow a router's link to another room, and go back", thenRefresh(func(tb *walkTab) {
 			room := tb.room()
 			w.routeToOtherRoom(tb)
-			tb.eval("history.back()", nil)
+			tb.leaveBy("history.back()")
 			w.enter(tb, room)
 		})},
 		{"paste an invitation, and refresh", thenRefresh(func(tb *walkTab) {

@@ -370,10 +370,16 @@ func (tb *tab) click(selector string) {
 
 func (tb *tab) clickAt(at point) {
 	tb.browser.t.Helper()
+	tb.pressButton("left", at)
+}
+
+// pressButton presses and releases a button of the mouse.
+func (tb *tab) pressButton(button input.MouseButton, at point) {
+	tb.browser.t.Helper()
 	for _, kind := range []input.DispatchMouseEventType{input.DispatchMouseEventTypeMousePressed,
 		input.DispatchMouseEventTypeMouseReleased} {
-		mustCall(tb, input.DispatchMouseEvent, input.DispatchMouseEventParams{Type: kind, X: at.X, Y: at.Y, Button: "left",
-			ClickCount: 1})
+		mustCall(tb, input.DispatchMouseEvent, input.DispatchMouseEventParams{Type: kind, X: at.X, Y: at.Y,
+			Button: button, ClickCount: 1})
 	}
 }
 

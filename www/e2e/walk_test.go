@@ -126,7 +126,7 @@ func TestWalkThroughTheLab(t *testing.T) {
 	labWalk.run(t, tb, 2)
 
 	// The notice about a link outlasts other notices and a reload.
-	tb.eval(`delete sessionStorage.written, location.assign(sessionStorage.link)`, nil)
+	tb.leaveBy(`delete sessionStorage.written, location.assign(sessionStorage.link)`)
 	tb.waitGaps("1 When to vote")
 	labWalk.run(t, tb, 1)
 	tb.labPress(".from-link:not([hidden])", "Dismiss")

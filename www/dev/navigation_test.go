@@ -1,0 +1,45 @@
+package main
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"path/filepath"
+	"regexp"
+	"testing"
+
+	"tabraft/raft/testkit/must"
+)
+
+// navigation matches JavaScript that can load another document.
+var navigation = regexp.MustCompile(`\b(history\.(back|forward|go)|navigation\.(back|forward|navigate|reload)|` +
+	`location\.(assign|reload|replace)|window\.close)\(|\blocation(\.(href|pathname|search))? ?= ?[^=]`)
+
+// On a busy machine, the answer to such a script is sometimes lost with its document, and eval then fails the test.
+func TestBrowserTestsNavigateOnlyThroughLeaveBy(t *testing.T) {
+	names, err := filepath.Glob("../e2e/*.go")
+	must.Succeed(t, err)
+	if len(names) == 0 {
+		t.Fatal("found no browser tests")
+	}
+	files := token.NewFileSet()
+	for _, name := range names {
+		file, err := parser.ParseFile(files, name, nil, parser.SkipObjectResolution)
+		must.Succeed(t, err)
+		ast.Inspect(file, func(n ast.Node) bool {
+			if script, ok := n.(*ast.BasicLit); ok && navigation.MatchString(script.Value) {
+				t.Errorf("%v: pass a script that navigates to leaveBy", files.Position(script.Pos()))
+			}
+			return !isCallOfMethod(n, "leaveBy")
+		})
+	}
+}
+
+func isCallOfMethod(n ast.Node, name string) bool {
+	call, ok := n.(*ast.CallExpr)
+	if !ok {
+		return false
+	}
+	method, ok := call.Fun.(*ast.SelectorExpr)
+	return ok && method.Sel.Name == name
+}
