@@ -18,6 +18,7 @@ import {
   membersOf,
   nameOf,
   newLinkText,
+  notShownText,
   progressText,
   removalText,
   replicationText,
@@ -233,10 +234,20 @@ test("the server of a closed tab is labeled with its host tab", () => {
 test("a compacted log is counted alike before and after a crash", () => {
   const compacted = state({ firstIndex: 91, lastIndex: 100, commitIndex: 98 }),
     crashed = { ...compacted, role: "stopped" as const };
-  assert.equal(logSummary(compacted, 100), "10 entries, 2 pending");
-  assert.equal(logSummary(crashed, 100), "10 entries in storage");
-  assert.equal(logSummary(crashed, 97), "10 entries, 3 not shown");
+  assert.equal(logSummary(compacted, 10), "10 entries, 2 pending");
+  assert.equal(logSummary(crashed, 10), "10 entries in storage");
+  assert.equal(logSummary(crashed, 7), "10 entries, 3 not shown");
   assert.equal(logSummary(crashed, 0), "10 entries, 10 not shown");
+});
+
+test("each entry of a stopped server is either shown or named", () => {
+  const running = state({ firstIndex: 91, lastIndex: 100 }),
+    crashed = { ...running, role: "stopped" as const };
+  assert.equal(logSummary(crashed, 2), "10 entries, 8 not shown");
+  assert.equal(notShownText(crashed, [95, 96]), "Entries 91–94 and 97–100 are not shown.");
+  assert.equal(notShownText(crashed, [91, 92]), "Entries 93–100 are not shown.");
+  assert.equal(notShownText(running, [92, 93]), "Entry 91 is not shown.");
+  assert.equal(notShownText(running, [91, 92]), "");
 });
 
 test("a returning user is told that the servers are their own", () => {

@@ -232,16 +232,31 @@ export function voteText(member: Member, state: State): string {
   return state.votes.refused.includes(member.id) ? "refused" : "no answer yet";
 }
 
-/** Counts the entries of this server's log. `lastShown` is the newest index that the page has read from the server. */
-export function logSummary({ role, firstIndex, lastIndex, commitIndex }: State, lastShown: number): string {
+/** Counts the entries of this server's log. `shown` is the number of entries in the table. */
+export function logSummary({ role, firstIndex, lastIndex, commitIndex }: State, shown: number): string {
   if (lastIndex === 0) return "empty";
-  const entries = count(lastIndex - firstIndex + 1, "entry", "entries");
+  const length = lastIndex - firstIndex + 1,
+    entries = count(length, "entry", "entries");
   if (role !== "stopped") {
     const pending = lastIndex - commitIndex;
     return pending > 0 ? `${entries}, ${pending} pending` : `${entries}, all committed`;
   }
-  const unread = lastIndex - Math.max(lastShown, firstIndex - 1);
-  return unread > 0 ? `${entries}, ${unread} not shown` : `${entries} in storage`;
+  return length > shown ? `${entries}, ${length - shown} not shown` : `${entries} in storage`;
+}
+
+/**
+ * Names the log's entries that are missing from a table with the given indexes, which have no gap. A stopped server's
+ * newest entries can be missing, too, because the page can no longer read them.
+ */
+export function notShownText({ role, firstIndex, lastIndex }: State, shown: readonly number[]): string {
+  if (shown.length === 0) return "";
+  const older = { from: firstIndex, to: Math.min(...shown) - 1 },
+    newer = { from: Math.max(...shown) + 1, to: lastIndex };
+  const ranges = (role === "stopped" ? [older, newer] : [older]).filter(({ from, to }) => from <= to);
+  if (ranges.length === 0) return "";
+  const names = ranges.map(({ from, to }) => [...new Set([from, to])].map(formatThousands).join("–")),
+    isOne = ranges.length === 1 && ranges[0]!.from === ranges[0]!.to;
+  return isOne ? `Entry ${names[0]} is not shown.` : `Entries ${formatList(names)} are not shown.`;
 }
 
 /** Describes which entries the snapshot covers, and which of them have been discarded from the log. Empty without a

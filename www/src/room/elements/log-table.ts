@@ -4,7 +4,7 @@
 import type { LogEntry, State } from "../../client/api";
 import { button, h, say, set } from "../../ui/dom";
 import { live } from "../live";
-import { compactedText, formatThousands, logSummary } from "../../ui/labels";
+import { compactedText, logSummary, notShownText } from "../../ui/labels";
 
 /** The largest number of entries in the table. Older ones are removed. */
 const maxRows = 200;
@@ -230,13 +230,9 @@ export class LogTable extends HTMLElement {
 
   #summarize(state: State): void {
     // A stopped server has only the rows that were read before, which may be none.
-    const first = this.#rows.size > 0 ? Math.min(...this.#rows.keys()) : 0;
-    say(this.#summary, logSummary(state, Math.max(0, ...this.#rows.keys())));
-    const hidden =
-      first > Math.max(1, state.firstIndex)
-        ? `Entries ${formatThousands(state.firstIndex)}–${formatThousands(first - 1)} are not shown.`
-        : "";
-    say(this.#omitted, [compactedText(state), hidden].filter(Boolean).join(" "));
+    const shown = [...this.#rows.keys()];
+    say(this.#summary, logSummary(state, shown.length));
+    say(this.#omitted, [compactedText(state), notShownText(state, shown)].filter(Boolean).join(" "));
     set(this.#omitted, "hidden", this.#omitted.textContent === "");
   }
 }
