@@ -70,9 +70,14 @@ func writeOf(command []byte) *LogWrite {
 	case kv.Append: // also the actions of a machine, whose key is hidden
 		return w
 	case kv.Update:
-		if !slices.ContainsFunc(c.Batch.Writes, func(w kv.Write) bool { return isInternal(w.Key) }) {
-			return w
+		writes := c.Batch.Writes
+		if slices.ContainsFunc(writes, func(w kv.Write) bool { return isInternal(w.Key) }) {
+			return nil
 		}
+		if len(writes) == 1 && !strings.HasPrefix(writes[0].Key, kv.Hidden) {
+			w.Key = writes[0].Key
+		}
+		return w
 	case kv.Put, kv.CAS, kv.Delete:
 		if strings.HasPrefix(c.Key, kv.Hidden) {
 			return nil

@@ -52,7 +52,7 @@ func TestEntriesHaveTheWritesOfUsersAndNoOthers(t *testing.T) {
 		{kv.Command{Op: kv.CAS, Key: "k", OldAbsent: true}, &LogWrite{Op: "cas", Key: "k"}},
 		{kv.Command{Op: kv.Delete, Key: "k"}, &LogWrite{Op: "delete", Key: "k"}},
 		{kv.Command{Op: kv.Append, Key: kv.Hidden + "machine/m", Value: "v"}, &LogWrite{Op: "append"}},
-		{update("k"), &LogWrite{Op: "update"}},
+		{update("k"), &LogWrite{Op: "update", Key: "k"}},
 		{update(kv.LockKey("printer", "1")), &LogWrite{Op: "update"}},
 		{update(kv.Hidden + "machine/m"), nil},
 		{kv.Command{Op: kv.Put, Key: kv.Hidden + "link", Value: "the room's key"}, nil},

@@ -269,7 +269,7 @@ type LogWrite struct {
 	ID string `json:"id"`
 	Op string `json:"op"` // "put" | "cas" | "delete" | "update" | "append"
 	// The arguments of a put, cas or delete, and otherwise empty. old is null if a cas expects no value. Of both values,
-	// only the first 40 characters are given.
+	// only the first 40 characters are given. An update of a single key gives that key.
 	Key   string  `json:"key"`
 	Value string  `json:"value"`
 	Old   *string `json:"old"`

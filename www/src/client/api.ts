@@ -272,7 +272,7 @@ export interface LogWrite {
   id: string;
   op: "put" | "cas" | "delete" | "update" | "append";
   /** The arguments of a put, cas or delete, and otherwise empty. old is null if a cas expects no value. Of both values,
-   * only the first 40 characters are given. */
+   * only the first 40 characters are given. An update of a single key gives that key. */
   key: string;
   value: string;
   old: string | null;

@@ -30,18 +30,18 @@ class Tab {
   }
 }
 
-/** A line that is no put or cas has no write. A line that ends in "#N" retries the write at index N. */
+/** Only a put, a cas and an update have a write. A line that ends in "#N" retries the write at index N. */
 function entryOf(line: string, i: number): LogEntry {
   const [, newTerm, text = "", first = i + 1] = /^(3:)?(.*?)(?: #(\d+))?$/.exec(line)!,
     entry: LogEntry = { index: i + 1, term: newTerm ? 3 : 2, kind: text === "no-op" ? "noop" : "command", text };
-  const [, op, key = "", old = null, value = ""] = /^(put|cas) (.*?)(?: = |: (.*) -> )(.*)$/.exec(text) ?? [];
-  return op ? { ...entry, write: { id: String(first), op: op as "put" | "cas", key, value, old } } : entry;
+  const [, op, key = "", old = null, value = ""] = /^(put|cas|update) (.*?)(?: = |: (.*) -> )(.*)$/.exec(text) ?? [];
+  return op ? { ...entry, write: { id: String(first), op: op as "put" | "cas" | "update", key, value, old } } : entry;
 }
 
 const everywhere = (text: string) => [text, text, text];
 
 test("Raft's own entries never push out a user's commands", async () => {
-  const internal = ["no-op", "client session opened", "new link", "a retry without effect"];
+  const internal = ["no-op", "client session opened", "new link", "a retry without effect", "update calculator/B = 1"];
   const tab = new Tab();
   tab.log = ["put x = 1"];
   for (let round = 0; round < 100; round++) {

@@ -1,38 +1,21 @@
 // <tabraft-machine> demonstrates state machine replication: every tab applies the same log to its own calculator and
 // reports the result. The machine is created in the room on the first button press.
 
-import type { ActionContext, Machine, Tabraft } from "../../client/api";
+import type { Machine, State, Tabraft } from "../../client/api";
 import { button, h, renew, say, set } from "../../ui/dom";
+import { initial, name, reduce, resultKeyPrefix, resultsOf, resultText } from "../calculator";
+import type { Calculator, Operation } from "../calculator";
 import { live } from "../live";
 import { Log } from "../../client/machine/log";
-
-const name = "calculator";
-/** The prefix of the keys in which tabs report their results. */
-const resultKeyPrefix = `${name}/`;
-
-const operations = { "+1": (n: number) => n + 1, "×2": (n: number) => n * 2, "=0": () => 0 };
-type Operation = keyof typeof operations;
-
-/** The state of the replicated calculator. `steps` holds the most recent operations, each with its result. */
-interface Calculator {
-  value: number;
-  seq: number;
-  steps: string[];
-}
-
-const initial: Calculator = { value: 0, seq: 0, steps: [] };
-
-function reduce({ value, steps }: Calculator, operation: Operation, { seq }: ActionContext): Calculator {
-  value = operations[operation](value);
-  if (value > 1e6) throw new Error("Every tab has rejected this action, because the value would exceed a million.");
-  return { value, seq, steps: [...steps.slice(-3), `${operation} → ${value}`] };
-}
 
 /** Reads the calculator of another history. */
 export const readCalculator = (id: string): Promise<Calculator> => live.api!.read(id, name, { initial, reduce });
 
 export class MachinePanel extends HTMLElement {
   #machine: Machine<Calculator, Operation> | undefined;
+  #resultKeys: Record<string, string> = {};
+  /** The name of the server under which this tab has last reported its result. */
+  #publishedAs = "";
   #value = h("output", { "aria-label": "Value" }, String(initial.value));
   #steps = h("p", { role: "status", class: "history" });
   #body = h("tbody");
@@ -83,28 +66,41 @@ export class MachinePanel extends HTMLElement {
   #open(api: Tabraft): Machine<Calculator, Operation> {
     if (this.#machine) return this.#machine;
     this.#machine = api.machine(name, { initial, reduce });
-    this.#machine.subscribe(({ value, seq, steps }) => {
+    this.#machine.subscribe((calculator) => {
+      const { value, seq, steps } = calculator;
       say(this.#value, String(value));
       say(this.#steps, (seq > steps.length ? "…, " : "") + steps.join(", "));
-      // A failed write is harmless, because the next result replaces it.
-      api.putWhileOpen(resultKeyPrefix + api.state().name, `${value} after ${seq}`).catch(() => {});
+      this.#publish(api, calculator);
     }, this.#report);
-    api.watch(resultKeyPrefix, (all) => {
-      set(this.#table, "hidden", false);
-      renew(
-        this.#body,
-        ...Object.entries(all).map(([key, result]) => {
-          const [value = "", seq = ""] = result.split(" after ");
-          return h(
-            "tr",
-            {},
-            h("th", { scope: "row", translate: "no" }, key.slice(resultKeyPrefix.length)),
-            h("td", {}, seq),
-            h("td", {}, value),
-          );
-        }),
-      );
+    api.watch(resultKeyPrefix, (keys) => {
+      this.#resultKeys = keys;
+      live.redraw();
     });
+    api.on("state", (state) => {
+      const hasNewName = this.#publishedAs !== "" && state.name !== this.#publishedAs;
+      if (hasNewName && state.leader !== "") this.#publish(api, this.#machine!.state);
+    });
+    live.watch((state) => this.#drawResults(state));
     return this.#machine;
+  }
+
+  /** Reports this tab's result. A failed write is harmless, because the next result replaces it. */
+  #publish(api: Tabraft, calculator: Calculator): void {
+    const former = this.#publishedAs;
+    this.#publishedAs = api.state().name;
+    api.putWhileOpen(resultKeyPrefix + this.#publishedAs, resultText(calculator)).catch(() => {});
+    // A page keeps its keys when a new server replaces its own, as in a forced cluster.
+    if (former !== "" && former !== this.#publishedAs) api.update(resultKeyPrefix + former, () => null).catch(() => {});
+  }
+
+  #drawResults(state: State): void {
+    const results = state.role === "stopped" ? [] : resultsOf(this.#resultKeys, state);
+    set(this.#table, "hidden", results.length === 0);
+    renew(
+      this.#body,
+      ...results.map(({ name, seq, value }) =>
+        h("tr", {}, h("th", { scope: "row", translate: "no" }, name), h("td", {}, seq), h("td", {}, value)),
+      ),
+    );
   }
 }

@@ -1,0 +1,11 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { State } from "../client/api";
+import { initial, resultsOf, resultText } from "./calculator";
+
+test("only the results of current members are listed", () => {
+  const members = ["Lynx", "Otter", "Heron"].map((name) => ({ name })),
+    result = resultText({ ...initial, value: 4, seq: 3 });
+  const keys = { "calculator/Gone": result, "calculator/Otter": result, "calculator/Heron": "typed by a visitor" };
+  assert.deepEqual(resultsOf(keys, { members } as State), [{ name: "Otter", seq: "3", value: "4" }]);
+});

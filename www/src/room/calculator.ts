@@ -1,0 +1,40 @@
+// The state machine of the first page's panel, and the keys in which each tab reports what it has computed.
+
+import type { ActionContext, State } from "../client/api";
+
+export const name = "calculator";
+/** The prefix of the keys in which tabs report their results. */
+export const resultKeyPrefix = `${name}/`;
+
+const operations = { "+1": (n: number) => n + 1, "×2": (n: number) => n * 2, "=0": () => 0 };
+export type Operation = keyof typeof operations;
+
+/** The state of the replicated calculator. `steps` holds the most recent operations, each with its result. */
+export interface Calculator {
+  value: number;
+  seq: number;
+  steps: string[];
+}
+
+export const initial: Calculator = { value: 0, seq: 0, steps: [] };
+
+export function reduce({ value, steps }: Calculator, operation: Operation, { seq }: ActionContext): Calculator {
+  value = operations[operation](value);
+  if (value > 1e6) throw new Error("Every tab has rejected this action, because the value would exceed a million.");
+  return { value, seq, steps: [...steps.slice(-3), `${operation} → ${value}`] };
+}
+
+export function resultText({ value, seq }: Calculator): string {
+  return `${value} after ${seq}`;
+}
+
+/** Returns the reported results of the cluster's members. The key of a former member is deleted only after a while. */
+export function resultsOf(
+  keys: Readonly<Record<string, string>>,
+  { members }: Pick<State, "members">,
+): { name: string; seq: string; value: string }[] {
+  return members.flatMap(({ name }) => {
+    const [, value, seq] = /^(\d+) after (\d+)$/.exec(keys[resultKeyPrefix + name] ?? "") ?? [];
+    return value && seq ? [{ name, seq, value }] : [];
+  });
+}
