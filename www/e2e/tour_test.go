@@ -201,7 +201,8 @@ func slowDown[T anyTab](t *testing.T, factor int, tabs []T) {
 // watchReplay opens the replay of the last election, steps through it, and returns to the room.
 func watchReplay[T visitorTab[T]](t *testing.T, tb T, closed, winner, voter string) {
 	t.Helper()
-	waitText(t, tb, "tabraft-election", "The leader, "+closed+", went away. "+winner+" was elected", spreadTimeout)
+	waitText(t, tb, "tabraft-election", "The last leader, "+closed+", went away. "+winner+" was elected",
+		spreadTimeout)
 	waitText(t, tb, "tabraft-election", "(2 of 3). Failover took", spreadTimeout)
 	wantOneButton(t, tb, "Replay the election")
 	tb.click("tabraft-tour button.replay")

@@ -54,7 +54,7 @@ test("the summary names the cause of an election", async () => {
     [{}, "lost its leadership"],
   ] as [Case, string][]) {
     const { headline, details } = (await summary(change))!;
-    assert.equal(headline, `The leader, Bear, ${cause}. Owl was elected in term 5.`);
+    assert.equal(headline, `The last leader, Bear, ${cause}. Owl was elected in term 5.`);
     assert.equal(details, `Votes: Owl and Fox (2 of 3). ${change.election ? "The handover" : "Failover"} took 48 ms.`);
   }
 });

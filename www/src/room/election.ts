@@ -90,7 +90,7 @@ function summarize(election: Election, record: ElectionRecord, state: State): El
   const headline =
     leader === previous
       ? `${name(leader)} was re-elected in term ${term}.`
-      : `The leader, ${name(previous)}, ${fate}. ${elected}`;
+      : `The last leader, ${name(previous)}, ${fate}. ${elected}`;
   const details = `${tally} ${handover ? "The handover" : "Failover"} took ${duration(durationMs)}.`;
   return { ...facts, previous, cause, headline, details };
 }

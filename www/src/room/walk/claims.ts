@@ -99,7 +99,7 @@ function noteClaims(truth: Truth, note: string): Claims {
       .filter((s) => s.role === "leader" && s.term <= before)
       .at(-1)?.atMs ?? 0;
   return {
-    "The leader, NAME,": ({ servers }) => servers[0] === previous,
+    "The last leader, NAME,": ({ servers }) => servers[0] === previous,
     "and went away": () => truth.stoppedDuring(previous, startOf(previous, term), Infinity),
     ", went away": () => truth.stoppedDuring(previous, startOf(previous, term), startOf(winner, term) + 50),
     "was cut off": () => truth.ranDuring(previous, startOf(previous, term), startOf(winner, term)),
