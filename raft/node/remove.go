@@ -24,7 +24,7 @@ var (
 	ErrLastVoter = errors.New("the cluster's only voter cannot be removed")
 	// ErrWouldLoseQuorum: the voters that would remain have no majority that answers the leader.
 	ErrWouldLoseQuorum = errors.New("without that server, too few voters would be reachable for a quorum; " +
-		"first restart or remove the voters that are down")
+		"first bring back or remove the voters that do not answer")
 )
 
 // leastRefuseAfter is the minimum time for which a leader waits for the remaining voters before it refuses a removal.
