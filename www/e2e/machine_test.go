@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chromedp/chromedp/kb"
+
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
@@ -56,6 +58,31 @@ func TestMachineSurvivesItsLeaderAndAllTabs(t *testing.T) {
 		nil)
 	waitTrue(t, other, "both tabs to have 4 after 3 actions", gatherTimeout,
 		`[...document.querySelectorAll("tabraft-machine td")].map((cell) => cell.textContent).join() === "3,4,3,4"`)
+	back.close()
+	panelsAfterForcedCluster(t, other)
+}
+
+// A forced cluster has one server with a new name, in the same page.
+func panelsAfterForcedCluster(t *testing.T, tb *tab) {
+	oldName := tb.state().Name
+	waitTrue(t, tb, "the other servers to be given up", gatherTimeout, `tabraft.state().gone.length > 0`)
+	tb.eval("tabraft.found()", nil)
+	isNewLeader := func(s State) bool { return s.Name != oldName && s.Role == "leader" }
+	waitState(t, "a new leader", gatherTimeout, isNewLeader, tb)
+	name := tb.state().Name
+	waitTrue(t, tb, "the result of the new server, and no other", gatherTimeout, fmt.Sprintf(
+		`document.querySelector("tabraft-machine tbody").textContent === %q`, name+"34"))
+	waitTrue(t, tb, "the deletion of the other results", gatherTimeout, fmt.Sprintf(
+		`tabraft.entries().then((all) => Object.keys(all).join() === %q)`, "calculator/"+name))
+
+	tb.press("/cut " + name + kb.Enter)
+	waitText(t, tb, answers, "has no others to be cut off from", spreadTimeout)
+	tb.click(showMap)
+	waitText(t, tb, theMap, "1 key", spreadTimeout)
+	tb.eval("tabraft.crash()", nil)
+	waitText(t, tb, theMap, "Lost in the crash", spreadTimeout)
+	waitTrue(t, tb, "no count of keys", spreadTimeout,
+		`document.querySelector("tabraft-map .summary").textContent === ""`)
 }
 
 // Native servers store a state machine's data, although they do not have its reducer.

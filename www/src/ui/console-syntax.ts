@@ -32,7 +32,7 @@ export const manual: readonly [form: string, meaning: string][] = [
   ["transfer NAME", "make a server the leader"],
   ["snapshot", "compact the log into a snapshot"],
   ["remove NAME", "remove a server from the cluster"],
-  ["removal SECONDS", "remove unreachable servers after this time, or off"],
+  ["removal SECONDS", "remove servers that are away for this time, or off"],
   ["clear", "empty the console"],
 ];
 

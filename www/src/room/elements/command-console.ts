@@ -125,7 +125,9 @@ async function run(command: ServerCommand, began: number): Promise<string> {
       await api.restart();
       return "restarted from storage";
     case "cut": {
-      const server = findServer(membersOf(state), command.server);
+      const members = membersOf(state),
+        server = findServer(members, command.server);
+      if (members.length === 1) throw new Error(`${server.name} has no others to be cut off from; open another tab`);
       await api.partition(cutOff(state, server.id));
       return `${server.name} is cut off from the others; heal ends the partition`;
     }
@@ -144,8 +146,8 @@ async function run(command: ServerCommand, began: number): Promise<string> {
     case "removal": {
       const { removeAfterMs } = await api.settings({ removeAfterMs: command.seconds * 1000 });
       return removeAfterMs === 0
-        ? "unreachable servers are not removed"
-        : `servers that are unreachable for ${duration(removeAfterMs)} are removed; voters only if the quorum shrinks`;
+        ? "servers that are away are not removed"
+        : `servers that are away for ${duration(removeAfterMs)} are removed; voters only if the quorum shrinks`;
     }
     case "remove": {
       const server = findServer(membersOf(state), command.server);

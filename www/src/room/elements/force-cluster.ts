@@ -23,13 +23,13 @@ const reasonsWithoutNotice = new Set(["removed", "copied", "restored", "replaced
 const problemsNeedingArchive = new Set(["no-quorum", "alone"]);
 
 const reasons: Readonly<Record<string, string>> = {
-  removed: "The cluster removed a server of this browser",
-  replaced: "This browser joined another cluster of the room",
+  removed: "Earlier, the cluster removed a server of this browser",
+  replaced: "Earlier, this browser joined another cluster of the room",
   discarded: "Another version of this room was chosen",
   snapshot: "An unknown server may have replaced the data stored here",
   founded: "An archive was restored from this browser",
-  copied: "A copy of a server that runs elsewhere was archived",
-  restored: "A rolled-back server was archived",
+  copied: "Earlier, a copy of a server that runs elsewhere was archived",
+  restored: "Earlier, a rolled-back server was archived",
 };
 
 export class ForceCluster extends HTMLElement {

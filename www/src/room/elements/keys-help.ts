@@ -29,6 +29,7 @@ const terms: readonly [word: string, meaning: string][] = [
   ["term", "the number of an election; it has at most one leader"],
   ["pre-candidate", "checks whether it could win an election"],
   ["committed", "every future leader will have the entry"],
+  ["applied", "executed on this server's keys, even a cas that changes nothing"],
   ["pending", "stored here, but not known to be committed"],
   ["no-op", "the empty entry with which a leader begins its term"],
   ["learner", "a new server that copies the log before it votes"],

@@ -40,7 +40,7 @@ export class MapTable extends HTMLElement {
 
   async #draw(state: State): Promise<void> {
     if (this.hidden) return;
-    const now = `${state.lastApplied} ${state.role === "stopped" && state.problem}`;
+    const now = `${state.cluster} ${state.lastApplied} ${state.role === "stopped" && state.problem}`;
     if (now === this.#drawn) return;
     const first = this.#drawn === "";
     this.#drawn = now;
@@ -53,6 +53,7 @@ export class MapTable extends HTMLElement {
           : ["This server's copy has no keys. Try ", h("code", {}, "put color green"), "."]),
     );
     this.#show(await live.api!.first().catch(() => ({ count: 0, entries: [] })), first);
+    if (state.role === "stopped") say(this.#summary, "");
   }
 
   #show({ count: all, entries }: Preview, quietly: boolean): void {

@@ -242,7 +242,7 @@ function factsOf(member: Member, state: State): [string, string][] {
 function removalLabel(state: State): string {
   const after = state.settings.removeAfterMs;
   const time = after === 0 || after === removeAfter ? "a minute" : duration(after);
-  return `Remove servers that are unreachable for ${time}; voters only if that makes the quorum smaller`;
+  return `Remove servers that are away for ${time}; voters only if that makes the quorum smaller`;
 }
 
 /**
