@@ -190,9 +190,9 @@ func (b *browser) flags() []chromedp.ExecAllocatorOption {
 		chromedp.Flag("disable-features", "Translate,MediaRouter,OptimizationHints,WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess,TrackEmptyRendererProcessesForReuse"),
 	}
 	if os.Getenv("TABRAFT_BENCH") == "" {
-		// A test's tabs live for only seconds. V8 would spend up to a third of all CPU time optimizing their programs,
-		// without making the tests faster.
-		options = append(options, chromedp.Flag("js-flags", "--liftoff-only"))
+		// Most tabs of a test live for only seconds, and V8 would spend up to a third of all CPU time optimizing their
+		// programs. With this budget it optimizes only what runs for long, such as the lab's compiler and tests.
+		options = append(options, chromedp.Flag("js-flags", "--wasm-tiering-budget=300000000"))
 	}
 	if path := os.Getenv("TABRAFT_CHROMIUM"); path != "" {
 		options = append(options, chromedp.ExecPath(path))
