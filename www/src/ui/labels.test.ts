@@ -244,8 +244,9 @@ test("each entry of a stopped server is either shown or named", () => {
   const running = state({ firstIndex: 91, lastIndex: 100 }),
     crashed = { ...running, role: "stopped" as const };
   assert.equal(logSummary(crashed, 2), "10 entries, 8 not shown");
-  assert.equal(notShownText(crashed, [95, 96]), "Entries 91–94 and 97–100 are not shown.");
-  assert.equal(notShownText(crashed, [91, 92]), "Entries 93–100 are not shown.");
+  assert.match(notShownText(crashed, [95, 96]), /^Entries 91–94 and 97–100 are not shown\./);
+  assert.match(notShownText(crashed, [91, 92]), /^Entries 93–100 are not shown\./);
+  assert.match(notShownText(crashed, []), /only while its server runs/);
   assert.equal(notShownText(running, [92, 93]), "Entry 91 is not shown.");
   assert.equal(notShownText(running, [91, 92]), "");
 });

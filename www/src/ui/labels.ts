@@ -244,20 +244,20 @@ export function logSummary({ role, firstIndex, lastIndex, commitIndex }: State, 
   return length > shown ? `${entries}, ${length - shown} not shown` : `${entries} in storage`;
 }
 
-/**
- * Names the log's entries that are missing from a table with the given indexes, which have no gap. A stopped server's
- * newest entries can be missing, too, because the page can no longer read them.
- */
+/** Names the log's entries that are missing from a table with the given indexes, which have no gap. */
 export function notShownText({ role, firstIndex, lastIndex }: State, shown: readonly number[]): string {
-  if (shown.length === 0) return "";
+  if (shown.length === 0) return role === "stopped" && lastIndex >= firstIndex ? unreadable : "";
   const older = { from: firstIndex, to: Math.min(...shown) - 1 },
     newer = { from: Math.max(...shown) + 1, to: lastIndex };
   const ranges = (role === "stopped" ? [older, newer] : [older]).filter(({ from, to }) => from <= to);
   if (ranges.length === 0) return "";
   const names = ranges.map(({ from, to }) => [...new Set([from, to])].map(formatThousands).join("–")),
     isOne = ranges.length === 1 && ranges[0]!.from === ranges[0]!.to;
-  return isOne ? `Entry ${names[0]} is not shown.` : `Entries ${formatList(names)} are not shown.`;
+  const text = isOne ? `Entry ${names[0]} is not shown.` : `Entries ${formatList(names)} are not shown.`;
+  return role === "stopped" ? `${text} ${unreadable}` : text;
 }
+
+const unreadable = "The page can read entries only while its server runs.";
 
 /** Describes which entries the snapshot covers, and which of them have been discarded from the log. Empty without a
  * snapshot. */
