@@ -140,7 +140,7 @@ export class StatusBanner extends HTMLElement {
         !reloaded();
       const welcome = isNew && !busy ? welcomeBackText(state, new Date()) : "";
       if (!busy) this.#greets = welcome !== "";
-      const more = busy ? "" : this.#debouncer.text("replication", replicationText(state), allCommitted);
+      const more = busy ? "" : this.#replication(state);
       this.#show(
         busy ? "busy" : "well",
         welcome || healthyStatus(state),
@@ -160,6 +160,12 @@ export class StatusBanner extends HTMLElement {
     const back = isClassRoom(state.room) ? backToClassRemedy : undefined;
     const remedy = remedies[state.problem] ?? forceClusterRemedy(state) ?? resetTeachingRemedy(state) ?? back;
     this.#show(mood, works ? healthyStatus(state) : "", works ? "" : reason, works ? reason : "", remedy);
+  }
+
+  /** In slow motion, the visitor watches each entry in flight, so the text follows it at once. */
+  #replication(state: State): string {
+    const text = replicationText(state);
+    return state.teaching.slow > 1 ? text : this.#debouncer.text("replication", text, allCommitted);
   }
 
   /**
