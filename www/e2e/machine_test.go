@@ -77,12 +77,20 @@ func panelsAfterForcedCluster(t *testing.T, tb *tab) {
 
 	tb.press("/cut " + name + kb.Enter)
 	waitText(t, tb, answers, "has no others to be cut off from", spreadTimeout)
-	tb.click(showMap)
-	waitText(t, tb, theMap, "1 key", spreadTimeout)
+
 	tb.eval("tabraft.crash()", nil)
+	waitText(t, tb, "tabraft-machine", "This server has stopped", spreadTimeout)
+	// A click can arrive just before the buttons are hidden.
+	tb.eval(`document.querySelector("tabraft-machine .actions button").click()`, nil)
+	const answer = `document.querySelector("tabraft-machine [role=alert]").textContent`
+	waitTrue(t, tb, "a refusal", spreadTimeout, answer+` !== ""`)
+	tb.click(showMap)
 	waitText(t, tb, theMap, "Lost in the crash", spreadTimeout)
 	waitTrue(t, tb, "no count of keys", spreadTimeout,
 		`document.querySelector("tabraft-map .summary").textContent === ""`)
+	tb.eval("tabraft.restart()", nil)
+	waitText(t, tb, theMap, "1 key", gatherTimeout)
+	waitTrue(t, tb, "the refusal to be gone", spreadTimeout, answer+` === ""`)
 }
 
 // Native servers store a state machine's data, although they do not have its reducer.

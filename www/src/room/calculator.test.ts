@@ -3,9 +3,14 @@ import { test } from "node:test";
 import type { State } from "../client/api";
 import { initial, resultsOf, resultText } from "./calculator";
 
-test("only the results of current members are listed", () => {
-  const members = ["Lynx", "Otter", "Heron"].map((name) => ({ name })),
+test("only the results of running members are listed", () => {
+  const members = ["Lynx", "Otter", "Heron", "Away"].map((name) => ({ name, reachable: name !== "Away" })),
     result = resultText({ ...initial, value: 4, seq: 3 });
-  const keys = { "calculator/Gone": result, "calculator/Otter": result, "calculator/Heron": "typed by a visitor" };
+  const keys = {
+    "calculator/Gone": result,
+    "calculator/Away": result,
+    "calculator/Otter": result,
+    "calculator/Heron": "typed by a visitor",
+  };
   assert.deepEqual(resultsOf(keys, { members } as State), [{ name: "Otter", seq: "3", value: "4" }]);
 });

@@ -1,6 +1,7 @@
 // The state machine of the first page's panel, and the keys in which each tab reports what it has computed.
 
 import type { ActionContext, State } from "../client/api";
+import { isAway } from "../ui/labels";
 
 export const name = "calculator";
 /** The prefix of the keys in which tabs report their results. */
@@ -28,12 +29,13 @@ export function resultText({ value, seq }: Calculator): string {
   return `${value} after ${seq}`;
 }
 
-/** Returns the reported results of the cluster's members. The key of a former member is deleted only after a while. */
+/** Returns the reported results of the running members. The key of any other is deleted only after a while. */
 export function resultsOf(
   keys: Readonly<Record<string, string>>,
   { members }: Pick<State, "members">,
 ): { name: string; seq: string; value: string }[] {
-  return members.flatMap(({ name }) => {
+  const running = members.filter((member) => !isAway(member));
+  return running.flatMap(({ name }) => {
     const [, value, seq] = /^(\d+) after (\d+)$/.exec(keys[resultKeyPrefix + name] ?? "") ?? [];
     return value && seq ? [{ name, seq, value }] : [];
   });

@@ -22,7 +22,7 @@ export class ActionAnswer {
     say(this.element, text);
   }
 
-  #situationOf({ term, quorum, teaching }: State): string {
-    return JSON.stringify([this.#leader, term, quorum.alive, teaching]);
+  #situationOf({ role, term, quorum, teaching }: State): string {
+    return JSON.stringify([role === "stopped", this.#leader, term, quorum.alive, teaching]);
   }
 }
