@@ -11,9 +11,11 @@ import (
 	"tabraft/raft/testkit/must"
 )
 
-// navigation matches JavaScript that can load another document.
+// navigation matches JavaScript that can load another document. It cannot tell where a script's click leads, so follow
+// a link with the mouse.
 var navigation = regexp.MustCompile(`\b(history\.(back|forward|go)|navigation\.(back|forward|navigate|reload)|` +
-	`location\.(assign|reload|replace)|window\.close)\(|\blocation(\.(href|pathname|search))? ?= ?[^=]`)
+	`location\.(assign|reload|replace)|window\.close|submit|requestSubmit)\(|` +
+	`\blocation(\.(href|pathname|search))? ?= ?[^=]`)
 
 // On a busy machine, the answer to such a script is sometimes lost with its document, and eval then fails the test.
 func TestBrowserTestsNavigateOnlyThroughLeaveBy(t *testing.T) {

@@ -157,9 +157,10 @@ func TestClass(t *testing.T) {
 	teacher.labPress(".disclosure", "✕")
 	scans, types := b.openAs(link), b.openAs(s.url+"join/")
 	letters := waitText(t, teacher, ".letters", " ", spreadTimeout)
-	waitFor(t, "the page for the code", loadTimeout, func() error {
-		return types.tryEval(fmt.Sprintf(`(() => { document.querySelector("input").value = %q; document.querySelector("form").requestSubmit(); })()`, strings.ToLower(letters)), nil)
-	})
+	waitTrue(t, types, "the page for the code", loadTimeout,
+		`document.readyState === "complete" && document.querySelector("form input") !== null`)
+	types.leaveBy(fmt.Sprintf(`document.querySelector("input").value = %q, document.forms[0].requestSubmit()`,
+		strings.ToLower(letters)))
 	first, second := studentIdentity(t, scans), studentIdentity(t, types)
 	wantReadable(t, types, "class, name")
 	types.clickText(".class-name button", "Keep")

@@ -160,6 +160,7 @@ func (w *listWalk) signIn() {
 		fmt.Fprint(response, `<!doctype html><form method="post"><button>Sign in</button></form>`)
 	}))
 	w.leaveBy(fmt.Sprintf("location.href = %q", provider))
-	press(w.t, w.tab, "Sign in")
+	waitText(w.t, w.tab, "form", "Sign in", loadTimeout)
+	w.click("form button")
 	w.expect(w.current)
 }

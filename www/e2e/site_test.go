@@ -127,7 +127,7 @@ func shareTodoList(t *testing.T, b *browser, site string) {
 	second := b.open(link)
 	waitText(t, second, "[role=status]", "copies are here", loadTimeout)
 	for i, tb := range []*tab{first, second} {
-		tb.eval(fmt.Sprintf(`document.forms[0].text.value = "thing <%d>", document.forms[0].requestSubmit()`, i), nil)
+		tb.leaveBy(fmt.Sprintf(`document.forms[0].text.value = "thing <%d>", document.forms[0].requestSubmit()`, i))
 	}
 	for _, tb := range []*tab{first, second} {
 		waitText(t, tb, "ul", "thing <0>", spreadTimeout)
@@ -141,7 +141,7 @@ func shareTodoList(t *testing.T, b *browser, site string) {
 	// A single page that is opened later still has the list, and can add to it.
 	back := b.open(site + "todo.html")
 	waitText(t, back, "ul", "thing <1>", gatherTimeout)
-	back.eval(`document.forms[0].text.value = "alone", document.forms[0].requestSubmit()`, nil)
+	back.leaveBy(`document.forms[0].text.value = "alone", document.forms[0].requestSubmit()`)
 	waitText(t, back, "ul", "alone", spreadTimeout)
 	back.close()
 }
