@@ -5,11 +5,10 @@ import type { Kept, State } from "../../client/api";
 import { button, h, say, set } from "../../ui/dom";
 import { live } from "../live";
 import { remember, remembered } from "../../client/web-storage";
+import { dismissNotice, isNoticeDismissed } from "../archive-notices";
 import { count, formatList, nameOf } from "../../ui/labels";
 import { downloadVersion, readVersion } from "./conflict-dialog";
 
-/** The localStorage key for the id of the newest archived server whose notice was dismissed. */
-const key = "tabraft.kept";
 /** The localStorage key for the id of the server that was archived when this browser last restored another one. */
 const displacedKey = "tabraft.displaced";
 
@@ -55,6 +54,7 @@ export class ForceCluster extends HTMLElement {
   #noticeTitle = h("h3", { id: "kept-title" });
   #noticeText = h("p");
   #downloadError = h("p", { class: "trouble" });
+  #dismissButton = button("Dismiss", () => this.#dismiss());
   #note = h(
     "div",
     { class: "note", role: "region", "aria-labelledby": "kept-title" },
@@ -64,7 +64,7 @@ export class ForceCluster extends HTMLElement {
       { class: "actions" },
       button("Download", () => void this.#download()),
       button("Restore…", () => this.askRestore()),
-      button("Dismiss", () => this.#dismiss()),
+      this.#dismissButton,
     ),
   );
   /** The id of the server that the notice is about. */
@@ -84,14 +84,10 @@ export class ForceCluster extends HTMLElement {
   #draw(state: State): void {
     // A forced cluster inherits its server's whole log, so nothing is set aside unless an archive was restored.
     const kept = state.kept.filter(({ id, why }) => why !== "founded" || id === remembered(displacedKey));
-    const newest = problemsNeedingArchive.has(state.problem)
-      ? kept[0]
-      : kept.find(({ why }) => !reasonsWithoutNotice.has(why));
-    set(
-      this.#note,
-      "hidden",
-      newest === undefined || (remembered(key) === newest.id && !problemsNeedingArchive.has(state.problem)),
-    );
+    const isNeeded = problemsNeedingArchive.has(state.problem),
+      newest = isNeeded ? kept[0] : kept.find(({ why }) => !reasonsWithoutNotice.has(why));
+    set(this.#note, "hidden", newest === undefined || (!isNeeded && isNoticeDismissed(newest.id)));
+    set(this.#dismissButton, "hidden", isNeeded);
     if (!newest || this.#note.hidden) return;
     this.#archiveId = newest.id;
     say(this.#noticeTitle, `${reasons[newest.why] ?? "A server of this browser was archived"}. `);
@@ -113,7 +109,7 @@ export class ForceCluster extends HTMLElement {
   }
 
   #dismiss(): void {
-    remember(key, this.#archiveId);
+    dismissNotice(this.#archiveId);
     live.redraw();
   }
 
