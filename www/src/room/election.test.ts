@@ -94,6 +94,13 @@ test("there is no summary once its leader has lost the leadership", async () => 
   assert.equal(await new LastElection().follow({ ...state, leader: "" }, async () => record), undefined);
 });
 
+test("the record of an earlier server of this page is not used for the same term", async () => {
+  const last = new LastElection(),
+    { state, record } = after({ closedAt: 30 });
+  await last.follow({ ...state, id: "earlier" }, async () => ({ ...record, servers: [], events: [] }));
+  assert.deepEqual((await last.follow(state, async () => record))!.record, record);
+});
+
 test("a summary always has a record to replay", async () => {
   const { state, record } = after({}),
     stopped = () => Promise.reject(new Error("stopped"));

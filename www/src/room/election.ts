@@ -43,6 +43,8 @@ type ReadRecord = () => Promise<unknown>;
 /** Keeps the record of the last election. A summary exists only together with its record, so it can be replayed. */
 export class LastElection {
   #record: ElectionRecord | undefined;
+  /** The server that has made the record. When another one replaces it in this page, a term can occur again. */
+  #server = "";
 
   /** Returns the summary of the election that the current leader has won, if this server has witnessed it. */
   async follow(state: State, read: ReadRecord): Promise<ElectionSummary | undefined> {
@@ -50,7 +52,10 @@ export class LastElection {
     if (!election || state.leader !== election.leader) return undefined;
     // During a partition, a member on the other side can lead a later term.
     if (members.some(({ role, term }) => role === "leader" && term > election.term)) return undefined;
-    if (this.#record?.term !== election.term) this.#record = await recordOf(election, read);
+    if (this.#record?.term !== election.term || this.#server !== state.id) {
+      this.#record = await recordOf(election, read);
+      this.#server = state.id;
+    }
     return this.#record?.term === election.term ? summarize(election, this.#record, state) : undefined;
   }
 }

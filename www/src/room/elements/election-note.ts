@@ -10,7 +10,7 @@ export class ElectionNote extends HTMLElement {
   #headline = h("strong");
   #details = h("p");
   #summary: ElectionSummary | undefined;
-  #dismissedTerm = 0;
+  #dismissed = "";
 
   connectedCallback(): void {
     this.append(
@@ -27,14 +27,19 @@ export class ElectionNote extends HTMLElement {
   }
 
   #dismiss(): void {
-    this.#dismissedTerm = this.#summary?.election.term ?? 0;
+    this.#dismissed = keyOf(this.#summary);
     this.#draw();
   }
 
   #draw(): void {
-    const summary = this.#summary?.election.term === this.#dismissedTerm ? undefined : this.#summary;
+    const summary = keyOf(this.#summary) === this.#dismissed ? undefined : this.#summary;
     set(this, "data-tint", summary !== undefined && summary.election.term % 6);
     say(this.#headline, summary?.headline ?? "");
     say(this.#details, summary?.details ?? "");
   }
+}
+
+/** Identifies an election. Its term alone does not, because a term can occur again after a restore. */
+function keyOf(summary: ElectionSummary | undefined): string {
+  return summary ? `${summary.self} ${summary.election.term}` : "";
 }
