@@ -123,6 +123,7 @@ func (f *Facts) State() State {
 	}
 	s.Signaling = f.Run.Mesh.Signaling
 	s.Voting, s.WithoutHost = f.Run.Voting, f.Run.WithoutHost
+	s.Leaving = st.LeftOut
 	s.Transfer, s.Votes = st.Transferring, votes(st)
 	s.Conflicts = append(s.Conflicts, f.Run.Conflicts...)
 	f = f.withNewestVoters()

@@ -47,7 +47,11 @@ func (f *Facts) problem(s *State) (Problem, string) {
 	case f.Now-r.Began < StartupGrace && (len(r.Conflicts) == 0 || s.Leader == raft.None):
 		return "", ""
 	case s.Role == RoleJoining:
-		return f.joiningProblem()
+		problem, reason := f.joiningProblem()
+		if problem == Joining && s.Leaving {
+			reason = "This server is being removed from the cluster. It stops when it learns that this is committed."
+		}
+		return problem, reason
 	case versionMismatch(r.Mesh.Refusal) != "":
 		return Outdated, "The signaling server rejects this server: " + versionMismatch(r.Mesh.Refusal) + "."
 	case len(st.Silent) > 0 && s.Quorum.Alive < s.Quorum.Needed:

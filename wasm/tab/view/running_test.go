@@ -116,6 +116,8 @@ func TestProblems(t *testing.T) {
 			f.Run.JoinError = errors.New("no leader is known")
 		}, Joining, "Not yet: no leader is known.", ""},
 		"joining": {func(f *Facts) { f.makeJoining() }, Joining, "Asking the cluster", ""},
+		"being removed": {func(f *Facts) { f.makeJoining(); f.Node.LeftOut = true }, Joining, "is being removed",
+			"admit"},
 		"joining a full one": {func(f *Facts) { f.makeJoining(); f.Run.JoinError = node.ErrFull }, Joining,
 			"Not yet: the cluster is full: 64 servers", ""},
 		"alone in an application": {func(f *Facts) {

@@ -84,6 +84,8 @@ type State struct {
 	Conflicts []Conflict `json:"conflicts"`
 	// True from a guest's found() until the browser that created the room shares this history.
 	WithoutHost bool `json:"withoutHost,omitempty"`
+	// True if this server's log has its removal, which may not be committed yet. Its role is "joining" meanwhile.
+	Leaving bool `json:"leaving,omitempty"`
 	// The servers archived in this browser, newest first.
 	Kept []Kept `json:"kept"`
 	// When this server was last started before the current start, in milliseconds since 1970; 0 for a new server.

@@ -221,6 +221,8 @@ export interface State extends Standing {
   conflicts: Conflict[];
   /** True from a guest's found() until the browser that created the room shares this history. */
   withoutHost?: boolean;
+  /** True if this server's log has its removal, which may not be committed yet. Its role is "joining" meanwhile. */
+  leaving?: boolean;
   /** The servers archived in this browser, newest first. */
   kept: Kept[];
   /** When this server was last started before the current start, in milliseconds since 1970; 0 for a new server. */

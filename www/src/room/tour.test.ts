@@ -166,6 +166,12 @@ test("there is no tour on a page whose link names no room", () => {
   assert.equal(followTour({ ...scene, state: { ...scene.state, role: "stopped", problem: "link" } }), undefined);
 });
 
+test("the tour does not say that a server joins while it is being removed", () => {
+  begin("begun");
+  const scene = sceneOf({});
+  assert.match(followTour({ ...scene, state: { ...scene.state, role: "joining", leaving: true } })!.title, /removed/);
+});
+
 test("the tour begins again in another room", () => {
   walk("failover", [{ writes: 2 }, "6 Cut off the leader"], [{ room: "second" }, "2 Write something"]);
   assert.doesNotMatch(stepAt("sent", {}).text, /committed/, "a stage that was stored without its room");

@@ -130,6 +130,7 @@ function obstacleOf(scene: Scene): Detour | undefined {
     partition = partitionOf(state);
   if (state.role === "stopped")
     return { title: "This server has stopped", text: "The tour goes on in any tab whose server runs." };
+  if (state.leaving) return { title: "This server is being removed", text: "The tour goes on in any other tab." };
   if (state.role === "joining" || state.role === "learner") return { title: "Joining the cluster…", text: "" };
   if (partition) return { ...describePartition(partition, state), action: { kind: "heal" } };
   if (hasQuorum(state)) return undefined;

@@ -173,7 +173,7 @@ const claims: readonly [says: RegExp, isTrue: (s: State, reached: Member[]) => b
   [/^A membership change is in progress\./, (s) => s.configuration.outgoing.length > 0],
   [/^1 entry not known to be committed yet\./, (s) => s.lastIndex === s.commitIndex + 1],
   [/^lynx is catching up\./, (_, reached) => reached.some((member) => member.id === "c3" && member.matchIndex! < 9)],
-  [/^All changes here are committed\./, (s) => s.lastIndex === s.commitIndex],
+  [/^All entries in this log are committed\./, (s) => s.lastIndex === s.commitIndex],
 ];
 
 test("each status sentence is shown only when it is true, and is shown for some state", () => {
@@ -238,6 +238,12 @@ test("a compacted log is counted alike before and after a crash", () => {
   assert.equal(logSummary(crashed, 10), "10 entries in storage");
   assert.equal(logSummary(crashed, 7), "10 entries, 3 not shown");
   assert.equal(logSummary(crashed, 0), "10 entries, 10 not shown");
+});
+
+test("a server that is being removed is not said to be joining", () => {
+  const leaving = state({ role: "joining", leaving: true });
+  assert.match(healthyStatus(leaving), /being removed/);
+  assert.equal(standing(member("b2", "otter", { self: true, role: "joining" }), leaving), "leaving");
 });
 
 test("each entry of a stopped server is either shown or named", () => {
@@ -337,11 +343,11 @@ test("serversText gives the connected voters and the quorum", () => {
 });
 
 test("replicationText describes the progress of replication", () => {
-  assert.equal(replicationText(state()), "All changes here are committed.");
+  assert.equal(replicationText(state()), "All entries in this log are committed.");
   assert.equal(replicationText(state({ lastIndex: 10 })), "1 entry not known to be committed yet.");
   assert.equal(
     replicationText(state({ quorum: { alive: 2, needed: 2, voters: 3 } })),
-    "All changes here are committed.",
+    "All entries in this log are committed.",
   );
   const lagging = state({
     members: [member("c3", "lynx", { matchIndex: 4 }), member("a1", "heron", { matchIndex: 9 })],
@@ -351,10 +357,10 @@ test("replicationText describes the progress of replication", () => {
     members: [member("c3", "lynx", { matchIndex: 4, reachable: false })],
     quorum: { alive: 2, needed: 2, voters: 3 },
   });
-  assert.equal(replicationText(closed), "All changes here are committed.");
+  assert.equal(replicationText(closed), "All entries in this log are committed.");
   assert.equal(
     replicationText(state({ quorum: { alive: 1, needed: 1, voters: 1 } })),
-    "All changes here are committed.",
+    "All entries in this log are committed.",
   );
 });
 

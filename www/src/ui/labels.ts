@@ -81,6 +81,7 @@ export function isLeader({ role }: Member): boolean {
 /** Returns the role to display for a member, or "away". A crashed server knows nothing about the others. */
 export function standing(member: Member, state: State): string {
   if (state.role === "stopped" && !member.self) return "not known";
+  if (state.leaving && member.self) return "leaving";
   // Who votes is taken from this tab's configuration, which may be out of date while it is cut off.
   const mayVoteByNow = !member.voter && member.blocked && !reachesMajority(state);
   if (mayVoteByNow && !isAway(member) && ["standby", "learner"].includes(member.role)) return "not known";
@@ -320,6 +321,7 @@ function connectedText(state: State): string {
 /** The status line of a healthy cluster. */
 export function healthyStatus(state: State): string {
   const { alive, needed, voters } = state.quorum;
+  if (state.leaving) return "This server is being removed from the cluster.";
   if (state.role === "joining" || (alive < needed && state.teaching.groups.length === 0))
     return "Looking for the room's other servers.";
   // The number of extra servers that this tab hosts in addition to its own.
@@ -346,7 +348,7 @@ export function healthyStatus(state: State): string {
 }
 
 /** The replication status when nothing is in flight. */
-export const allCommitted = "All changes here are committed.";
+export const allCommitted = "All entries in this log are committed.";
 
 /** Describes the progress of replication, as far as this tab knows it. */
 export function replicationText(state: State): string {

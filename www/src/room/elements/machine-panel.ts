@@ -33,7 +33,7 @@ export class MachinePanel extends HTMLElement {
   #table = h(
     "table",
     { hidden: true },
-    h("caption", { class: "offscreen" }, "The result that each tab has computed"),
+    h("caption", { class: "offscreen" }, "The result that each tab has reported"),
     h("thead", {}, h("tr", {}, ...["Tab", "Actions", "Value"].map((text) => h("th", { scope: "col" }, text)))),
     this.#body,
   );
