@@ -8,8 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chromedp/chromedp/kb"
-
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
@@ -74,9 +72,6 @@ func panelsAfterForcedCluster(t *testing.T, tb *tab) {
 		`document.querySelector("tabraft-machine tbody").textContent === %q`, name+"34"))
 	waitTrue(t, tb, "the deletion of the other results", gatherTimeout, fmt.Sprintf(
 		`tabraft.entries().then((all) => Object.keys(all).join() === %q)`, "calculator/"+name))
-
-	tb.press("/cut " + name + kb.Enter)
-	waitText(t, tb, answers, "has no others to be cut off from", spreadTimeout)
 
 	tb.eval("tabraft.crash()", nil)
 	waitText(t, tb, "tabraft-machine", "This server has stopped", spreadTimeout)

@@ -89,6 +89,26 @@ func TestDetailsDropWhatIsNoLongerTrue(t *testing.T) {
 	waitTrue(t, tabs[0], "the refusal to be gone", spreadTimeout, answer+` === ""`)
 }
 
+func TestOnlyServerOffersOnlyWhatHasAnEffect(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startRoom(t, browserOptions{}).openTabs(1)[0]
+	tb.front()
+	tb.press("/cut " + tb.state().Name + kb.Enter)
+	waitText(t, tb, answers, "has no others to be cut off from", spreadTimeout)
+
+	tb.clickText("tabraft-room summary", "More")
+	tb.clickText("tabraft-room button", "Teaching tools")
+	waitTrue(t, tb, "no offer of a partition, or of the leader's timeout", spreadTimeout,
+		`document.querySelectorAll("tabraft-teaching li :disabled").length === 2`)
+	tb.click(`tabraft-teaching [aria-label="Close"]`)
+
+	tb.click("tabraft-ring .server .disc")
+	tb.clickText("tabraft-details button", "Snapshot")
+	waitTrue(t, tb, "no offer of a second snapshot of the same entries", spreadTimeout,
+		`document.querySelector("tabraft-details button:disabled")?.textContent === "Snapshot"`)
+}
+
 // takeTour follows the first page's tour with mouse and keyboard, and checks what is drawn after each step.
 func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 	first := c.openTab()

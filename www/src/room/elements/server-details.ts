@@ -176,6 +176,7 @@ export class ServerDetails extends HTMLElement {
     this.#reopen.hidden = there || !mayReopen(member, state) || this.#crashed.includes(member.id);
     this.#restore.hidden = !member.self || !there || state.kept.length === 0;
     this.#snapshot.hidden = !member.self || !there;
+    this.#snapshot.disabled = state.snapshotIndex >= state.lastApplied;
     this.#remove.hidden = state.role === "stopped";
     this.#settings.hidden = !member.self;
     const removeLabel = this.#removing.has(member.id) ? "Removing…" : "Remove";

@@ -98,7 +98,10 @@ export class TeachingPanel extends HTMLElement {
       timeOut.disabled = !mayTimeOut(members[i]!, state);
     });
     const away = new Set(teaching.groups.slice(0, -1).flat());
-    for (const input of this.#partitionBoxes()) input.checked = away.has(input.value);
+    for (const input of this.#partitionBoxes()) {
+      input.checked = away.has(input.value);
+      input.disabled = members.length < 2;
+    }
   }
 
   async #timeOut(id: string): Promise<void> {
