@@ -246,6 +246,13 @@ test("a server that is being removed is not said to be joining", () => {
   assert.equal(standing(member("b2", "otter", { self: true, role: "joining" }), leaving), "leaving");
 });
 
+test("during a change of the voters, one of the two majorities is not given as the whole", () => {
+  const configuration = { ...state().configuration, outgoing: ["a1", "b2", "c3"] },
+    joint = state({ configuration, quorum: { alive: 2, needed: 2, voters: 2 } });
+  assert.equal(serversText(joint), "old and new voters each need a majority");
+  assert.equal(healthyStatus(joint), "3 servers, heron leads.");
+});
+
 test("each entry of a stopped server is either shown or named", () => {
   const running = state({ firstIndex: 91, lastIndex: 100 }),
     crashed = { ...running, role: "stopped" as const };
@@ -330,6 +337,8 @@ test("a crashed server does not call the others away", () => {
 test("a tab that is cut off does not know whether a standby has become a voter", () => {
   const standby = member("d4", "wren", { voter: false, role: "standby", reachable: false, blocked: true });
   assert.equal(standing(standby, state()), "standby");
+  assert.equal(standing({ ...standby, leader: standby.id }, state()), "not known");
+  assert.equal(standing({ ...standby, term: state().term + 1 }, state()), "not known");
   assert.equal(standing(standby, state({ quorum: { alive: 1, needed: 2, voters: 3 } })), "not known");
 });
 

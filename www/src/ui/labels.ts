@@ -82,8 +82,10 @@ export function isLeader({ role }: Member): boolean {
 export function standing(member: Member, state: State): string {
   if (state.role === "stopped" && !member.self) return "not known";
   if (state.leaving && member.self) return "leaving";
-  // Who votes is taken from this tab's configuration, which may be out of date while it is cut off.
-  const mayVoteByNow = !member.voter && member.blocked && !reachesMajority(state);
+  // Who votes is taken from this tab's configuration, which may be out of date while it is cut off or catches up.
+  const isCutOff = member.blocked && !reachesMajority(state),
+    isAhead = member.term > state.term || member.leader === member.id;
+  const mayVoteByNow = !member.voter && (isCutOff || isAhead);
   if (mayVoteByNow && !isAway(member) && ["standby", "learner"].includes(member.role)) return "not known";
   return isAway(member) ? "away" : roleName(member.role);
 }
@@ -277,9 +279,14 @@ export function compactedText(state: State): string {
 export function serversText(state: State): string {
   const { alive, needed, voters } = state.quorum;
   if (voters === 0) return "no cluster yet";
-  return state.role === "stopped"
-    ? `${votersText(state)} when it stopped`
-    : `${alive} of ${voters}${state.members.length > voters ? " voters" : ""} connected, ${needed} needed`;
+  if (state.role === "stopped") return `${votersText(state)} when it stopped`;
+  if (isJoint(state)) return "old and new voters each need a majority";
+  return `${alive} of ${voters}${state.members.length > voters ? " voters" : ""} connected, ${needed} needed`;
+}
+
+/** Reports whether the voters are changing. `state.quorum` then counts only one of the two majorities. */
+function isJoint({ configuration }: State): boolean {
+  return configuration.outgoing.length > 0;
 }
 
 /**
@@ -312,7 +319,7 @@ function connectedText(state: State): string {
     all = Math.max(voters, state.members.length),
     away = state.members.filter(isAway).length;
   if (alive < voters) return `${shareOfVoters(alive, state)} connected`;
-  if (all === voters) return count(voters, "server");
+  if (all === voters || isJoint(state)) return count(all, "server");
   const details = [voters === 1 ? "1 votes" : `${voters} vote`];
   if (away > 0) details.push(`${away} away`);
   return `${count(all, "server")} (${details.join(", ")})`;
@@ -353,7 +360,7 @@ export const allCommitted = "All entries in this log are committed.";
 /** Describes the progress of replication, as far as this tab knows it. */
 export function replicationText(state: State): string {
   if (state.transfer) return `Leadership is being handed to ${nameOf(state, state.transfer)}.`;
-  if (state.configuration.outgoing.length > 0) return "A membership change is in progress.";
+  if (isJoint(state)) return "A membership change is in progress.";
   const behind = state.members.filter(
     (m) => m.matchIndex !== null && m.matchIndex < state.commitIndex && m.reachable && !m.self,
   );
