@@ -152,7 +152,7 @@ async function run(command: ServerCommand, began: number): Promise<string> {
     case "remove": {
       const server = findServer(membersOf(state), command.server);
       await api.remove(server.id);
-      return `${server.name} is being removed from the cluster`;
+      return `${server.name} has been removed from the cluster`;
     }
   }
 }

@@ -22,13 +22,9 @@ const reasonsWithoutNotice = new Set(["removed", "copied", "restored", "replaced
 const problemsNeedingArchive = new Set(["no-quorum", "alone"]);
 
 const reasons: Readonly<Record<string, string>> = {
-  removed: "Earlier, the cluster removed a server of this browser",
-  replaced: "Earlier, this browser joined another cluster of the room",
   discarded: "Another version of this room was chosen",
   snapshot: "An unknown server may have replaced the data stored here",
   founded: "An archive was restored from this browser",
-  copied: "Earlier, a copy of a server that runs elsewhere was archived",
-  restored: "Earlier, a rolled-back server was archived",
 };
 
 export class ForceCluster extends HTMLElement {
@@ -90,7 +86,9 @@ export class ForceCluster extends HTMLElement {
     set(this.#dismissButton, "hidden", isNeeded);
     if (!newest || this.#note.hidden) return;
     this.#archiveId = newest.id;
-    say(this.#noticeTitle, `${reasons[newest.why] ?? "A server of this browser was archived"}. `);
+    // Beside a problem, the reason for an old archive would be mistaken for the problem's cause.
+    const reason = isNeeded ? undefined : reasons[newest.why];
+    say(this.#noticeTitle, `${reason ?? "This browser has an archive of this room"}. `);
     say(
       this.#noticeText,
       `This browser's previous data is kept until ` +
