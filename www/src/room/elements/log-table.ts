@@ -176,17 +176,19 @@ export class LogTable extends HTMLElement {
   }
 
   /** Folds each run of internal entries (membership changes, no-ops, sessions) into its last row, which gets a button
-   * that unfolds them. */
+   * that unfolds them. That row's mark stands for all of them, so a run ends where the mark changes. */
   #fold(first: number, last: number): void {
     const isInternal = (index: number) => (this.#rows.get(index)?.element.dataset["kind"] ?? "command") !== "command";
+    const continuesRun = (index: number) =>
+      isInternal(index) && isInternal(index - 1) && this.#rows.get(index)!.mark === this.#rows.get(index - 1)!.mark;
     let run = 0,
       hidden = 0;
     for (let index = first; index <= last; index++) {
       const element = this.#rows.get(index)?.element;
-      run = isInternal(index) ? run + 1 : 0;
+      run = continuesRun(index) ? run + 1 : 1;
       if (!element) continue;
-      const folds = run > 0 && !this.#unfolded,
-        isInside = folds && isInternal(index + 1),
+      const folds = isInternal(index) && !this.#unfolded,
+        isInside = folds && continuesRun(index + 1),
         isSummary = folds && !isInside && run > 1;
       if (isInside) hidden++;
       set(element, "hidden", isInside);
