@@ -109,6 +109,33 @@ func TestOnlyServerOffersOnlyWhatHasAnEffect(t *testing.T) {
 		`document.querySelector("tabraft-details button:disabled")?.textContent === "Snapshot"`)
 }
 
+func TestCutOffLeaderShowsWhatIsPendingUntilItStops(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	r := startRoom(t, browserOptions{})
+	tabs := r.openTabs(2)
+	// With these settings, the leader stays in office on a busy machine, and without a majority.
+	tabs[0].eval("tabraft.teach({checkQuorum: false})", nil)
+	slowDown(t, 8, tabs)
+	leader := r.waitCluster(2, tabs...)
+	leader.front()
+	leader.eval(`tabraft.partition([[tabraft.state().id]])`, nil)
+	leader.press("/put x 1" + kb.Enter) // begins with an internal entry, for the session
+	waitText(t, leader, "tabraft-log .summary", "pending", spreadTimeout)
+	waitText(t, leader, "tabraft-log tr[data-folded]", "applied", spreadTimeout)
+	waitText(t, leader, notice, "Slow motion", spreadTimeout)
+
+	leader.clickText("tabraft-room summary", "More")
+	waitText(t, leader, tourStep, "Step", spreadTimeout)
+	waitTrue(t, leader, "no offer to start the running tour", spreadTimeout,
+		firstWithText("tabraft-room button", "Start the tour")+" === undefined")
+	leader.clickText("tabraft-room button", "Teaching tools")
+	leader.eval("tabraft.crash()", nil)
+	waitText(t, leader, "tabraft-teaching", "does not know the room's settings", spreadTimeout)
+	waitTrue(t, leader, "no settings in the banner", spreadTimeout,
+		`document.querySelector("tabraft-banner .taught").textContent === ""`)
+}
+
 // takeTour follows the first page's tour with mouse and keyboard, and checks what is drawn after each step.
 func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 	first := c.openTab()

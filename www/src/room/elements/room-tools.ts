@@ -6,7 +6,7 @@ import { roomText } from "../../ui/labels";
 import { at } from "../../ui/site";
 import { invitation, openAnotherTab } from "../invitation";
 import { live } from "../live";
-import { storeStage } from "../tour";
+import { isTouring, storeStage } from "../tour";
 import type { InviteDialog } from "./invite-dialog";
 import type { TeachingPanel } from "./teaching-panel";
 
@@ -18,6 +18,10 @@ export class RoomTools extends HTMLElement {
   #crash = button("Crash this server", () => void live.api?.crash(), {
     class: "danger",
     title: "It loses its memory and keeps its storage",
+  });
+  #tour = button("Start the tour", () => {
+    storeStage("begun");
+    live.redraw();
   });
   #home = h("a", { href: at(""), target: "_blank", rel: "noopener", hidden: true }, "My own room");
 
@@ -39,10 +43,7 @@ export class RoomTools extends HTMLElement {
           button("Teaching tools", () => document.querySelector<TeachingPanel>("tabraft-teaching")?.toggle(), {
             title: "Slow motion, partitions and elections for the whole room",
           }),
-          button("Start the tour", () => {
-            storeStage("begun");
-            live.redraw();
-          }),
+          this.#tour,
           this.#crash,
           this.#home,
         ),
@@ -54,6 +55,7 @@ export class RoomTools extends HTMLElement {
   #draw(state: State): void {
     say(this.#room, roomText(state));
     set(this.#home, "hidden", !state.room.guest);
+    set(this.#tour, "hidden", isTouring());
     // During a lesson or the tour, its step is the primary action.
     this.#open.classList.toggle("primary", !document.querySelector(":is(tabraft-lesson, tabraft-tour):not([hidden])"));
     this.#crash.disabled = state.role === "stopped"; // the banner offers the restart

@@ -75,7 +75,8 @@ export class ServerRing extends HTMLElement {
       const found = this.#members.findIndex((member) => member.id === id);
       return found < 0 ? null : found;
     };
-    const cuts = (this.#traffic.moment.cuts = cutLinks(this.#members, state));
+    const cuts = state.role === "stopped" ? [] : cutLinks(this.#members, state);
+    this.#traffic.moment.cuts = cuts;
     // Reports whether the cuts leave a server in a group of at most half of all servers.
     const isCut = (i: number) =>
       cuts.filter((link) => link.includes(i)).length >= Math.max(1, this.#members.length / 2);

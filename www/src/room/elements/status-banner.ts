@@ -56,7 +56,8 @@ const healRemedy = ["Heal the partition", () => void live.api?.partition([])] as
 
 /** Returns the button that resets the teaching settings. A partition is healed first, so that its healing can be
  * watched in slow motion. */
-function resetTeachingRemedy({ teaching }: State): readonly [label: string, act: () => void] | undefined {
+function resetTeachingRemedy({ role, teaching }: State): readonly [label: string, act: () => void] | undefined {
+  if (role === "stopped") return undefined;
   if (teaching.groups.length > 0) return healRemedy;
   if (teachingText(teaching) === "") return undefined;
   return ["Back to normal", () => void live.api?.teach(defaultTeaching)];
@@ -129,7 +130,8 @@ export class StatusBanner extends HTMLElement {
 
   #draw(state: State): void {
     if (this.#failed) return;
-    say(this.#teaching, teachingText(state.teaching));
+    // A stopped server does not learn of changes to the room's settings.
+    say(this.#teaching, state.role === "stopped" ? "" : teachingText(state.teaching));
     if (state.problem === "" || !this.#hasLasted(state)) {
       const busy =
         state.role === "joining" || state.role === "learner" || state.leader === "" || lostLeader(state) !== undefined;

@@ -28,6 +28,7 @@ export class TeachingPanel extends HTMLElement {
   });
   #servers = h("ul");
   #listedIds = "";
+  #stopped = h("p", { hidden: true }, "This server has stopped, so it does not know the room's settings.");
 
   connectedCallback(): void {
     this.hidden = true;
@@ -45,6 +46,7 @@ export class TeachingPanel extends HTMLElement {
         "div",
         { class: "scroller" },
         this.#answer.element,
+        this.#stopped,
         h("fieldset", { class: "paces" }, h("legend", {}, "Slow motion"), ...this.#paces.map((pace) => pace.element)),
         h("fieldset", {}, h("legend", {}, "Partition these servers from the rest"), this.#servers),
         h(
@@ -74,7 +76,10 @@ export class TeachingPanel extends HTMLElement {
 
   #draw(state: State): void {
     if (this.hidden) return;
-    const { teaching } = state;
+    const { teaching } = state,
+      isStopped = state.role === "stopped";
+    this.#stopped.hidden = !isStopped;
+    for (const settings of this.querySelectorAll("fieldset")) settings.hidden = isStopped;
     this.#paces.forEach((pace, i) => {
       pace.input.checked = teaching.slow === paces[i];
     });
