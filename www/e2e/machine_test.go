@@ -60,12 +60,12 @@ func TestMachineSurvivesItsLeaderAndAllTabs(t *testing.T) {
 	panelsAfterForcedCluster(t, other)
 }
 
-// A forced cluster has one server with a new name, in the same page.
+// A forced cluster has one new server, in the same page. Its name differs, except once in 1,024 times.
 func panelsAfterForcedCluster(t *testing.T, tb *tab) {
-	oldName := tb.state().Name
+	oldID := tb.state().ID
 	waitTrue(t, tb, "the other servers to be given up", gatherTimeout, `tabraft.state().gone.length > 0`)
 	tb.eval("tabraft.found()", nil)
-	isNewLeader := func(s State) bool { return s.Name != oldName && s.Role == "leader" }
+	isNewLeader := func(s State) bool { return s.ID != oldID && s.Role == "leader" }
 	waitState(t, "a new leader", gatherTimeout, isNewLeader, tb)
 	name := tb.state().Name
 	waitTrue(t, tb, "the result of the new server, and no other", gatherTimeout, fmt.Sprintf(
