@@ -101,6 +101,16 @@ test("the record of an earlier server of this page is not used for the same term
   assert.deepEqual((await last.follow(state, async () => record))!.record, record);
 });
 
+test("no TimeoutNow is sent over a connection that has closed", async () => {
+  const { state, record } = after({ closedAt: 1 });
+  record.events.push({ ...record.events[0]!, atMs: 1, type: "TimeoutNow" });
+  const { events } = (await new LastElection().follow(state, async () => record))!.record;
+  assert.deepEqual(
+    events.map(({ type, kind }) => type || kind),
+    ["AppendEntries", "TimeoutNow", "closed"],
+  );
+});
+
 test("a summary always has a record to replay", async () => {
   const { state, record } = after({}),
     stopped = () => Promise.reject(new Error("stopped"));

@@ -70,7 +70,23 @@ export async function refreshed(summary: ElectionSummary, read: ReadRecord): Pro
 /** Resolves to undefined if the server has just stopped, or has seen another election. */
 async function recordOf({ term }: Election, read: ReadRecord): Promise<ElectionRecord | undefined> {
   const record = (await read().catch(() => null)) as ElectionRecord | null;
-  return record?.term === term ? record : undefined;
+  return record?.term === term ? { ...record, events: withHandoverBeforeClosing(record.events) } : undefined;
+}
+
+/** Slow motion delays a message, but not the closing of its connection. So a TimeoutNow can be recorded after it. */
+function withHandoverBeforeClosing(events: readonly ElectionEvent[]): ElectionEvent[] {
+  const ordered = [...events];
+  for (const [i, event] of events.entries()) {
+    if (event.type !== "TimeoutNow" || event.kind !== "received") continue;
+    const change = events
+      .slice(0, i)
+      .filter(({ type, peer }) => type === "" && peer === event.peer)
+      .at(-1);
+    if (change?.kind !== "closed") continue;
+    ordered.splice(ordered.indexOf(event), 1);
+    ordered.splice(ordered.indexOf(change), 0, event);
+  }
+  return ordered;
 }
 
 function summarize(election: Election, record: ElectionRecord, state: State): ElectionSummary {
