@@ -172,6 +172,12 @@ test("the tour does not say that a server joins while it is being removed", () =
   assert.match(followTour({ ...scene, state: { ...scene.state, role: "joining", leaving: true } })!.title, /removed/);
 });
 
+test("the tour does not deny a leader that is removing itself", () => {
+  begin("begun");
+  const scene = sceneOf({});
+  assert.match(followTour({ ...scene, state: { ...scene.state, leader: "Z" } })!.title, /members are changing/);
+});
+
 test("the tour begins again in another room", () => {
   walk("failover", [{ writes: 2 }, "6 Cut off the leader"], [{ room: "second" }, "2 Write something"]);
   assert.doesNotMatch(stepAt("sent", {}).text, /committed/, "a stage that was stored without its room");

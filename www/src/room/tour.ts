@@ -6,7 +6,7 @@
 
 import type { Member, State } from "../client/api";
 import { remember, remembered } from "../client/web-storage";
-import { isAway, mayReopen, nameOf, namesOf, reachesMajority, shareOfVoters } from "../ui/labels";
+import { hasUnlistedLeader, isAway, mayReopen, nameOf, namesOf, reachesMajority, shareOfVoters } from "../ui/labels";
 import type { ElectionSummary } from "./election";
 import type { RecentCommands } from "./recent-commands";
 import { describePartition, partitionOf } from "./tour-partition";
@@ -138,6 +138,7 @@ function obstacleOf(scene: Scene): Detour | undefined {
     const majority = shareOfVoters(state.quorum.needed, state);
     return reopen(scene, `Too few servers are left to commit anything, which takes ${majority}.`);
   }
+  if (hasUnlistedLeader(state)) return { title: "The members are changing…", text: "" };
   return { title: "Waiting for a leader…", text: "This tab reaches no leader with a majority at the moment." };
 }
 

@@ -253,6 +253,10 @@ test("during a change of the voters, one of the two majorities is not given as t
   assert.equal(healthyStatus(joint), "3 servers, heron leads.");
 });
 
+test("a leader that removes itself is not called by its ID", () => {
+  assert.equal(healthyStatus(state({ leader: "1b734af1" })), "3 servers, and a leader that is not one of them.");
+});
+
 test("each entry of a stopped server is either shown or named", () => {
   const running = state({ firstIndex: 91, lastIndex: 100 }),
     crashed = { ...running, role: "stopped" as const };

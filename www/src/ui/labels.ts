@@ -325,6 +325,17 @@ function connectedText(state: State): string {
   return `${count(all, "server")} (${details.join(", ")})`;
 }
 
+/** Reports whether this server follows one that is removing itself, or that has joined without its knowledge. */
+export function hasUnlistedLeader({ leader, members }: State): boolean {
+  return leader !== "" && !members.some(({ id }) => id === leader);
+}
+
+function leaderText(state: State): string {
+  if (state.leader === "") return "no leader known yet";
+  if (hasUnlistedLeader(state)) return "and a leader that is not one of them";
+  return state.leader === state.id ? "this tab leads" : `${nameOf(state, state.leader)} leads`;
+}
+
 /** The status line of a healthy cluster. */
 export function healthyStatus(state: State): string {
   const { alive, needed, voters } = state.quorum;
@@ -340,18 +351,13 @@ export function healthyStatus(state: State): string {
       `The leader ${lost.blocked ? "is partitioned from this tab" : "cannot be reached"}. The first server ` +
       `to time out starts an election.`
     );
-  const leader = state.leader
-    ? state.leader === state.id
-      ? "this tab leads"
-      : `${nameOf(state, state.leader)} leads`
-    : "no leader known yet";
   const learning =
     state.role === "learner"
       ? "; this tab is a learner until it has caught up"
       : state.role === "standby"
         ? `; this tab is a standby for the ${voters} voters`
         : "";
-  return `${servers}, ${leader}${learning}.`;
+  return `${servers}, ${leaderText(state)}${learning}.`;
 }
 
 /** The replication status when nothing is in flight. */
