@@ -60,7 +60,7 @@ func TestMachineSurvivesItsLeaderAndAllTabs(t *testing.T) {
 	panelsAfterForcedCluster(t, other)
 }
 
-// A forced cluster has one new server, in the same page. Its name differs, except once in 1,024 times.
+// A forced cluster has one new server, in the same page. Its name differs, except once in 512 times.
 func panelsAfterForcedCluster(t *testing.T, tb *tab) {
 	oldID := tb.state().ID
 	waitTrue(t, tb, "the other servers to be given up", gatherTimeout, `tabraft.state().gone.length > 0`)
