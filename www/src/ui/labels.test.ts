@@ -251,6 +251,9 @@ test("during a change of the voters, one of the two majorities is not given as t
     joint = state({ configuration, quorum: { alive: 2, needed: 2, voters: 2 } });
   assert.equal(serversText(joint), "old and new voters each need a majority");
   assert.equal(healthyStatus(joint), "3 servers, heron leads.");
+  const members = [...joint.members, member("d4", "crane", { reachable: false })],
+    quorum = { alive: 2, needed: 2, voters: 3 };
+  assert.equal(healthyStatus({ ...joint, members, quorum }), "3 of 4 servers connected, heron leads.");
 });
 
 test("a leader that removes itself is not called by its ID", () => {

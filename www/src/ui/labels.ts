@@ -318,8 +318,12 @@ function connectedText(state: State): string {
   const { alive, voters } = state.quorum,
     all = Math.max(voters, state.members.length),
     away = state.members.filter(isAway).length;
+  if (isJoint(state)) {
+    const connected = state.members.filter(({ reachable }) => reachable).length;
+    return connected < all ? `${connected} of ${count(all, "server")} connected` : count(all, "server");
+  }
   if (alive < voters) return `${shareOfVoters(alive, state)} connected`;
-  if (all === voters || isJoint(state)) return count(all, "server");
+  if (all === voters) return count(voters, "server");
   const details = [voters === 1 ? "1 votes" : `${voters} vote`];
   if (away > 0) details.push(`${away} away`);
   return `${count(all, "server")} (${details.join(", ")})`;
