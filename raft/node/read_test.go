@@ -112,7 +112,8 @@ func TestReadWithoutQuorum(t *testing.T) {
 			s.crash()
 		}
 		start := c.clock.Now()
-		if _, err := left.Read(t.Context()); !errors.Is(err, ErrNoLeader) {
+		_, err := left.Read(t.Context())
+		if !errors.Is(err, ErrNoLeader) || !strings.Contains(err.Error(), "no leader with a majority") {
 			t.Errorf("by a leader that just lost its followers: %v", err)
 		}
 		if took := c.clock.Now() - start; took < ProposeTimeout || took > ProposeTimeout+2*proposal.RecheckInterval {
