@@ -112,6 +112,7 @@ export class MachinePanel extends HTMLElement {
   }
 
   #draw(state: State): void {
+    if (this.hidden) return;
     const isStopped = state.role === "stopped",
       results = isStopped ? [] : resultsOf(this.#resultKeys, state);
     say(
