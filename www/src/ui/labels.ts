@@ -254,10 +254,14 @@ export function notShownText({ role, firstIndex, lastIndex }: State, shown: read
     newer = { from: Math.max(...shown) + 1, to: lastIndex };
   const ranges = (role === "stopped" ? [older, newer] : [older]).filter(({ from, to }) => from <= to);
   if (ranges.length === 0) return "";
-  const names = ranges.map(({ from, to }) => [...new Set([from, to])].map(formatThousands).join("–")),
+  const indexes = formatList(ranges.map(({ from, to }) => rangeText(from, to))),
     isOne = ranges.length === 1 && ranges[0]!.from === ranges[0]!.to;
-  const text = isOne ? `Entry ${names[0]} is not shown.` : `Entries ${formatList(names)} are not shown.`;
+  const text = isOne ? `Entry ${indexes} is not shown.` : `Entries ${indexes} are not shown.`;
   return role === "stopped" ? `${text} ${unreadable}` : text;
+}
+
+function rangeText(from: number, to: number): string {
+  return from === to ? formatThousands(from) : `${formatThousands(from)}–${formatThousands(to)}`;
 }
 
 const unreadable = "The page can read entries only while its server runs.";
