@@ -10,12 +10,14 @@ interface Case {
   recordedBear?: object;
   /** The milliseconds after Bear's last message at which its connection closed. */
   closedAt?: number;
+  /** The type of Owl's first message to Fox, and its time. */
+  news?: { type: string; atMs: number };
   voters?: string;
   bearsTerm?: number;
 }
 
 /** Returns the state and the record of the server Fox after Owl has replaced Bear as leader. */
-function after({ election, bear = {}, recordedBear, closedAt, voters = "BFO", bearsTerm = 4 }: Case) {
+function after({ election, bear = {}, recordedBear, closedAt, news, voters = "BFO", bearsTerm = 4 }: Case) {
   const member = (name: string) => ({ id: name[0]!, name, reachable: true, connected: true, cut: false });
   const state = {
     id: "F",
@@ -27,6 +29,7 @@ function after({ election, bear = {}, recordedBear, closedAt, voters = "BFO", be
   const events = [
     { atMs: 0, kind: "received", type: "AppendEntries", peer: "B", term: bearsTerm },
     ...(closedAt === undefined ? [] : [{ atMs: closedAt, kind: "closed", type: "", peer: "B" }]),
+    { atMs: 40, kind: "received", type: "RequestVote", peer: "O", term: 5, ...news },
   ] as ElectionEvent[];
   const servers = [{ ...member("Bear"), ...recordedBear }, member("Fox"), member("Owl"), member("X"), member("Y")],
     record: ElectionRecord = {
@@ -66,6 +69,15 @@ test("the cause does not depend on what the old leader has done since the electi
   }
 });
 
+test("a server that has missed the election does not blame it on a connection that has closed", async () => {
+  for (const [voters, atMs, cause] of [
+    ["BFO", 50, undefined],
+    ["BOX", 50, "went away"],
+    ["BOX", 9000, undefined],
+  ] as const)
+    assert.equal((await summary({ closedAt: 30, voters, news: { type: "AppendEntries", atMs } }))!.cause, cause);
+});
+
 test("a server that has missed a term does not say who led before the winner", async () => {
   const { headline, details, previous } = (await summary({ bearsTerm: 3 }))!;
   assert.deepEqual(
@@ -103,11 +115,11 @@ test("the record of an earlier server of this page is not used for the same term
 
 test("no TimeoutNow is sent over a connection that has closed", async () => {
   const { state, record } = after({ closedAt: 1 });
-  record.events.push({ ...record.events[0]!, atMs: 1, type: "TimeoutNow" });
+  record.events.splice(2, 0, { ...record.events[0]!, atMs: 1, type: "TimeoutNow" });
   const { events } = (await new LastElection().follow(state, async () => record))!.record;
   assert.deepEqual(
     events.map(({ type, kind }) => type || kind),
-    ["AppendEntries", "TimeoutNow", "closed"],
+    ["AppendEntries", "TimeoutNow", "closed", "RequestVote"],
   );
 });
 

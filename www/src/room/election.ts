@@ -130,17 +130,29 @@ function hasSeenLeaderBefore({ term, events }: ElectionRecord): boolean {
 /** In milliseconds: by how much two servers' measurements of one election may differ. */
 const clockSlack = 100;
 
-function causeOf(election: Election, { events, servers }: ElectionRecord, self: string): ElectionSummary["cause"] {
-  const { previous, leader, durationMs } = election;
+function causeOf(election: Election, record: ElectionRecord, self: string): ElectionSummary["cause"] {
+  const { previous, leader } = election,
+    { events, servers } = record;
   if (previous === self) {
     const wasCut = events.some(({ peer, lost }) => peer === leader && lost),
       winnerWasAway = events.some(({ peer, kind }) => peer === leader && kind === "opened");
     return wasCut && !winnerWasAway ? "was cut off" : undefined;
   }
-  // A server that was cut off learns of the winner late, and the previous leader may have gone only after the election.
-  const [first] = events,
-    electedAt = first?.peer === previous ? first.atMs + durationMs + clockSlack : -Infinity;
-  if (events.some(({ kind, peer, atMs }) => kind === "closed" && peer === previous && atMs <= electedAt))
-    return "went away";
+  if (hasGoneBefore(election, record, self)) return "went away";
   return servers.some(({ id, cut, connected }) => id === previous && cut && connected) ? "was cut off" : undefined;
+}
+
+/**
+ * Reports whether the previous leader's connection is known to have closed before the election. A server that was cut
+ * off from the winner cannot know: it may have followed the previous leader long after that was replaced.
+ */
+function hasGoneBefore({ previous, term, durationMs }: Election, record: ElectionRecord, self: string): boolean {
+  const [first] = record.events;
+  if (first?.peer !== previous) return false;
+  const inTime = record.events.filter(({ atMs }) => atMs <= first.atMs + durationMs + clockSlack);
+  if (!inTime.some(({ kind, peer }) => kind === "closed" && peer === previous)) return false;
+  // A voter is asked for its vote. Any other server first hears of the winner when the election is over.
+  const isVoter = record.servers.some(({ id, voter }) => id === self && voter);
+  if (isVoter) return record.events.some((event) => event.type === "RequestVote" && event.term === term && !event.lost);
+  return inTime.some((event) => event.type === "AppendEntries" && event.term === term);
 }

@@ -22,4 +22,19 @@ export const rareWalks: readonly { seed: number; text: string }[] = [
   { seed: 210048, text: fiveTabs + "open:0,open:0,toggle-pre-vote:3,split:1,toggle-pre-vote:5,split:2,heal:2" },
   // A server that was cut off times out, and learns of a handover much later.
   { seed: 210049, text: fiveTabs + "open:0,cut:2,transfer:0,obey:2" },
+  // Without check-quorum, a leader that was replaced long ago crashes just before the partition heals.
+  {
+    seed: 8110013,
+    text:
+      fiveTabs +
+      "open:0,open:0,snapshot:0,open:0,open:3,reload:1,toggle-check-quorum:0:hasty,open:4,reload:4,split:0,split:2," +
+      "transfer:5,split:0,open:0:hasty,linger:0:hasty,restart:0,crash:1:hasty,heal:4,linger:0:hasty,crash:1",
+  },
+  // Connections close between a server's last pre-vote and its first campaign without one.
+  {
+    seed: 8170075,
+    text:
+      "open:0,open:0,split:0,write:0,snapshot:1,toggle-pre-vote:0,write:0,write:0:hasty,close:2,close:0,obey:1," +
+      "obey:0,write:5",
+  },
 ];
