@@ -108,5 +108,7 @@ function lastPreVote(own: readonly ElectionEvent[], term: number): ElectionEvent
     asked.add(peer);
     start = i;
   }
-  return own.slice(start).filter(({ type }) => type.startsWith("RequestPreVote"));
+  const round = own.slice(start).filter(({ type }) => type.startsWith("RequestPreVote"));
+  // A round that reached nobody has led to no campaign. Pre-vote was turned off after it.
+  return round.every(({ lost }) => lost) ? [] : round;
 }

@@ -97,7 +97,8 @@ export class Reasons {
       inOneTerm = `${names} ${candidates.length > 1 ? "campaign" : "campaigns"} in term ${first}`,
       campaigns = first === last ? inOneTerm : `From term ${first} to ${last}, there are campaigns by ${names}`;
     const isSplit = first === last && candidates.length > 1,
-      why = isSplit ? ["The vote is split, because each votes for itself."] : this.#obstacle(events);
+      votes = events.filter(({ type }) => type.startsWith("RequestVote")),
+      why = isSplit ? ["The vote is split, because each votes for itself."] : this.#obstacle(votes);
     const next = "After a random timeout, a server tries again in a higher term.";
     return [`${campaigns}, and this tab hears of no winner.`, ...why, next].join(" ");
   }

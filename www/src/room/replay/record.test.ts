@@ -182,6 +182,17 @@ test("a term without a winner is one step, and so are many", () => {
   assert.match(often[2]!, /From term 3 to 7, there are campaigns by Fox and Owl/);
 });
 
+test("a step is drawn as of its own time, even if a folded campaign has overtaken it", () => {
+  const preVote = ["400 sent Bear RequestPreVote 3 lost", "400 sent Owl RequestPreVote 3"],
+    closings = ["500 closed Owl", "600 closed Bear"],
+    vote = ["700 sent Bear RequestVote 3 lost", "700 sent Owl RequestVote 3 lost"];
+  const events = [heartbeat, ...preVote, ...closings, ...vote, "800 opened Owl", ...campaign(900, 4)],
+    { lines, pictures } = replay("Fox", events, { term: 4 });
+  const step = lines.indexOf("700 The connection to Owl has closed.");
+  assert.deepEqual([pictures[step]![0], pictures[step]![2]], ["away", "away"]);
+  assert.doesNotMatch(lines.join(" "), /dropped on the way/);
+});
+
 test("the last picture has the winner's voters as followers, and no candidate", () => {
   const events = [heartbeat, "80 closed Bear", "90 received Elk RequestVote 3", ...campaign(150, 4)],
     options = { term: 4, servers: ["Bear", "Cat", "Elk", "Fox", "Owl"], votes: ["Owl", "Fox", "Elk"] };

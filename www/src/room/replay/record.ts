@@ -78,6 +78,8 @@ class ReplayBuilder {
   #reasons: Reasons;
   #parts: Part[];
   #self: string;
+  /** The latest event that a step has shown, and its time. A step that folds a long time can overtake the next one. */
+  #latest: ElectionEvent;
   #now = 0;
   #messages = 0;
   #inFlight: number[] = [];
@@ -92,6 +94,7 @@ class ReplayBuilder {
     this.#parts = partsOf(summary);
     this.#self = summary.self;
     this.#votes = [summary.election.leader];
+    this.#latest = summary.record.events[0]!;
     const firstCampaign = this.#parts.find(({ events }) => events.some(isRequest));
     for (const part of this.#parts) {
       // These steps show a result, which holds only after their last event.
@@ -104,9 +107,10 @@ class ReplayBuilder {
 
   /** Advances to the time of an event, draws who is absent then, and forgets the roles that may have changed. */
   #moveTo(event: ElectionEvent): void {
-    const { events, servers } = this.summary.record,
-      absent = this.#reasons.absentAt(event);
-    this.timeline.end = this.#now = Math.max(this.#now, event.atMs - events[0]!.atMs);
+    const { events, servers } = this.summary.record;
+    if (event.atMs >= this.#latest.atMs) this.#latest = event;
+    this.timeline.end = this.#now = this.#latest.atMs - events[0]!.atMs;
+    const absent = this.#reasons.absentAt(this.#latest);
     // In a large room, learners are not connected to each other, so one does not know whether another is away.
     const isVoter = servers.some(({ id, voter }) => id === this.#self && voter),
       knowsAll = isVoter || servers.length <= largestFullMesh;
