@@ -74,7 +74,7 @@ function tourClaims(truth: Truth, ring: Screen["ring"]): Claims {
     "Too few servers are left": () => leader === undefined && !truth.isMajority(running),
     "which takes N of N": ({ numbers: [needed, of] }) => needed === Math.floor(of! / 2) + 1,
     "This server has stopped": () => isAbsent(self),
-    "This tab reaches no leader": () => leader === undefined || !winners.includes(self),
+    "This tab hears from no leader": () => !winners.includes(self) || truth.standing(self).term < term,
     "The leader still reaches a majority": () => leader !== undefined,
     "a majority without NAMES": ({ servers }) => servers.every((id) => losers.includes(id)),
     "This tab's side has no majority": () => !winners.includes(self),
