@@ -149,8 +149,8 @@ function missingTabsOf(state: State): Detour | undefined {
     hosted = state.members.filter((member) => member.voter && member.host !== "" && !isAway(member));
   const action = { kind: "open" } as const;
   if (hosted.length > 0) {
-    const who = `${namesOf(hosted)} ${hosted.length > 1 ? "run" : "runs"}`,
-      text = `${who} in another server's tab for now. To be closed alone, each server needs a tab of its own.`;
+    const lack = hosted.length > 1 ? "have no tabs of their own" : "has no tab of its own",
+      text = `${namesOf(hosted)} ${lack} for now. To be closed alone, each server needs one.`;
     const mayGetOther = state.members.some((member) => isAway(member) && mayReopen(member, state)),
       order = mayGetOther ? " A new tab may first bring back a server that is away." : "";
     return { title: "Open another tab", text: text + order, action };

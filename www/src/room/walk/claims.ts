@@ -63,7 +63,7 @@ function tourClaims(truth: Truth, ring: Screen["ring"]): Claims {
     "Bring N servers back": ({ numbers }) => numbers[0] === ring.filter(({ id }) => isAbsent(id)).length,
     "Bring NAME back|If NAME only crashed": ({ servers }) => servers.every(isAbsent),
     "Restart NAME|NAME has crashed": ({ servers }) => places[servers[0]!]?.runs === false,
-    "NAMES runs? in another server's tab": ({ servers }) => servers.every((id) => places[id]?.isExtra),
+    "NAMES (has no tab|have no tabs)": ({ servers }) => servers.every((id) => places[id]?.isExtra),
     "would leave no majority": () => leader !== undefined && !truth.isMajority(truth.survivorsOf(leader)),
     "elected NAME in place of NAME": ({ servers: [a, b] }) => a === leader && b === previous && isAbsent(b!),
     "N of N (servers|voters) are a majority": ({ numbers: [n, of] }) =>
