@@ -46,7 +46,7 @@ func explainStop(why Stopped, kind signaling.Kind) string {
 		return "This server is starting."
 	case Crashed:
 		return "This server crashed, as you asked: its memory is lost, its storage is kept. Restart it and watch " +
-			"it catch up. If the others have removed it by then, another server takes its place."
+			"it recover. If it has been removed from the cluster by then, another server takes its place."
 	case Left:
 		return left
 	case Copied:
