@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { State } from "../client/api";
-import { initial, resultsOf, resultText } from "./calculator";
+import { initial, resultsOf, resultText, withoutResult } from "./calculator";
 
 test("only the results of running members are listed", () => {
   const members = ["Lynx", "Otter", "Heron", "Away"].map((name) => ({ name, reachable: name !== "Away" })),
@@ -13,4 +13,9 @@ test("only the results of running members are listed", () => {
     "calculator/Heron": "typed by a visitor",
   };
   assert.deepEqual(resultsOf(keys, { members } as State), [{ name: "Otter", seq: "3", value: "4" }]);
+});
+
+test("a visitor's own value under a result's key is not deleted", () => {
+  assert.equal(withoutResult(resultText(initial)), null);
+  assert.equal(withoutResult("typed by a visitor"), undefined);
 });

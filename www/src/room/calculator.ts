@@ -29,6 +29,13 @@ export function resultText({ value, seq }: Calculator): string {
   return `${value} after ${seq}`;
 }
 
+const resultPattern = /^(\d+) after (\d+)$/;
+
+/** An update that deletes a reported result. It keeps anything else that a visitor has written under such a key. */
+export function withoutResult(value: string | null): null | undefined {
+  return resultPattern.test(value ?? "") ? null : undefined;
+}
+
 /** Returns the reported results of the running members. The key of any other is deleted only after a while. */
 export function resultsOf(
   keys: Readonly<Record<string, string>>,
@@ -36,7 +43,7 @@ export function resultsOf(
 ): { name: string; seq: string; value: string }[] {
   const running = members.filter((member) => !isAway(member));
   return running.flatMap(({ name }) => {
-    const [, value, seq] = /^(\d+) after (\d+)$/.exec(keys[resultKeyPrefix + name] ?? "") ?? [];
+    const [, value, seq] = resultPattern.exec(keys[resultKeyPrefix + name] ?? "") ?? [];
     return value && seq ? [{ name, seq, value }] : [];
   });
 }

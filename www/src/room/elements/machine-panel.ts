@@ -3,7 +3,7 @@
 
 import type { Machine, State, Tabraft } from "../../client/api";
 import { button, h, renew, say, set } from "../../ui/dom";
-import { initial, name, reduce, resultKeyPrefix, resultsOf, resultText } from "../calculator";
+import { initial, name, reduce, resultKeyPrefix, resultsOf, resultText, withoutResult } from "../calculator";
 import type { Calculator, Operation } from "../calculator";
 import { live } from "../live";
 import { ActionAnswer } from "./action-answer";
@@ -107,7 +107,7 @@ export class MachinePanel extends HTMLElement {
     for (const former of this.#names.slice(0, -1)) {
       const key = resultKeyPrefix + former,
         isInUse = members.some(({ name }) => name === former);
-      if (key in this.#resultKeys && !isInUse) api.update(key, () => null).catch(() => {});
+      if (key in this.#resultKeys && !isInUse) api.update(key, withoutResult).catch(() => {});
     }
   }
 
