@@ -136,7 +136,8 @@ export class Reasons {
       const first = requests.find(({ peer }) => peer === id);
       return first?.lost && !this.absentAt(first).includes(id);
     });
-    return cut.length > 0 ? [`Its requests to ${this.#names(cut)} are dropped on the way, as in a partition.`] : [];
+    if (cut.length === 0) return [];
+    return [`Its first requests to ${this.#names(cut)} are dropped on the way, as in a partition.`];
   }
 
   /** Says how often one server has made a request. */
