@@ -332,7 +332,7 @@ test("the status counts voters if some servers do not vote", () => {
   const status = healthyStatus(state({ members: [...members, standby], quorum: { alive: 2, needed: 2, voters: 3 } }));
   assert.match(status, /^2 of 3 voters connected/);
   const four = { members: [...members, standby] };
-  assert.match(healthyStatus(state(four)), /^4 servers \(3 vote, 1 away\)/);
+  assert.match(healthyStatus(state(four)), /^4 servers \(3 voters, 1 away\)/);
   assert.equal(serversText(state(four)), "3 of 3 voters connected, 2 needed");
   assert.equal(serversText(state({ ...four, role: "stopped" })), "3 voters when it stopped");
 });
@@ -502,7 +502,7 @@ test("teachingText lists the settings that a lesson has changed", () => {
 test("healthyStatus counts standbys, and says how many servers vote", () => {
   const standby = (id: string, reachable: boolean) => member(id, id, { role: "standby", voter: false, reachable });
   const members = [...state().members, standby("d4", true), standby("e5", false)];
-  assert.equal(healthyStatus(state({ members })), "5 servers (3 vote, 1 away), heron leads.");
+  assert.equal(healthyStatus(state({ members })), "5 servers (3 voters, 1 away), heron leads.");
 });
 
 test("numbers and lists are formatted as Intl formats them in English", () => {

@@ -328,7 +328,7 @@ function connectedText(state: State): string {
   }
   if (alive < voters) return `${shareOfVoters(alive, state)} connected`;
   if (all === voters) return count(voters, "server");
-  const details = [voters === 1 ? "1 votes" : `${voters} vote`];
+  const details = [count(voters, "voter")];
   if (away > 0) details.push(`${away} away`);
   return `${count(all, "server")} (${details.join(", ")})`;
 }
