@@ -117,17 +117,23 @@ export class Reasons {
       needed = Math.floor(voters.length / 2) + 1;
     const own = events.filter((event) => isRequest(event) && event.kind === "sent"),
       reached = voters.filter((id) => id === self || own.find(({ peer }) => peer === id)?.lost === false).length;
-    if (own.length > 0 && reached < needed)
-      return [
-        `Counting itself, ${this.name(self)} reaches ${reached} of ${voters.length} voters, and needs ${needed}.`,
-        ...this.#cutLinks(own),
-      ];
+    if (own.length > 0 && reached < needed) {
+      const counting = this.#connectionsChangeDuring(own) ? "At first, counting itself" : "Counting itself",
+        reach = `${this.name(self)} reaches ${reached} of ${voters.length} voters, and needs ${needed}`;
+      return [`${counting}, ${reach}.`, ...this.#cutLinks(own)];
+    }
     const refusal = events.find(({ rejected }) => rejected);
     if (!refusal) return [];
     const refuser = this.name(refusal.kind === "sent" ? self : refusal.peer),
       candidate = this.name(requesterOf(refusal, self)),
       usually = refusal.type === "RequestVoteReply" ? "has voted for another server" : "still trusts a leader";
     return [`${refuser} refuses ${candidate}, usually because it ${usually}, or has a newer log or term.`];
+  }
+
+  /** Reports whether a connection opens or closes between the first and the last of some events. */
+  #connectionsChangeDuring(events: readonly ElectionEvent[]): boolean {
+    const [first, last] = [this.#events.indexOf(events[0]!), this.#events.indexOf(events.at(-1)!)];
+    return this.#events.slice(first, last).some(({ type }) => type === "");
   }
 
   /** Returns a sentence about the first requests to each server that were lost although it was connected, if any. */

@@ -165,6 +165,13 @@ test("retries are one step that says how often and why, and the picture follows 
   assert.deepEqual(pictures.at(-1), ["away", "follower", "leader"]);
 });
 
+test("the number of voters that a server reaches is not claimed for attempts after a connection has changed", () => {
+  const round = (at: number) => [`${at} sent Bear RequestPreVote 3 lost`, `${at} sent Owl RequestPreVote 3 lost`],
+    text = (...events: string[]) => replay("Fox", [heartbeat, ...events, ...campaign(900)]).lines.join(" ");
+  assert.match(text(...round(400), "500 closed Bear", ...round(600)), /At first, counting itself, Fox reaches 1 of 3/);
+  assert.match(text(...round(400), ...round(600), "700 closed Bear"), /in time\. Counting itself, Fox reaches 1 of 3/);
+});
+
 test("a term without a winner is one step, and so are many", () => {
   const split = (term: number, at: number) => [
     `${at} sent Owl RequestVote ${term}`,
