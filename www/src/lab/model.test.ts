@@ -834,6 +834,24 @@ test("the database and shards each keep their code, results and solved gaps, eve
   }
 });
 
+test("a reload keeps the current gap of the open file, whichever gap was visited last", () => {
+  const numbers = [1, 2, 3, 4];
+  for (const first of numbers)
+    for (const last of numbers) {
+      const { model } = setUp(),
+        { model: again } = setUp();
+      for (const { files } of Object.values(lab.services)) model.files.write(files[0]!.name, files[0]!.text);
+      model.gaps.go(first);
+      const { open } = model.files;
+      model.gaps.go(last);
+      model.files.choose(open);
+      again.files.replace(model.files.list, open);
+      again.files.activate(model.files.service);
+      again.gaps.restore(model.gaps.kept);
+      assert.equal(again.gaps.current()?.number, model.gaps.current()?.number, `gap ${first}, then gap ${last}`);
+    }
+});
+
 test("switching services cancels the previous service's tests, and deselects them", async () => {
   const { model } = setUp();
   const { runs, files, gaps } = model;

@@ -122,8 +122,9 @@ export class Gaps {
       this.#chosen = 0;
       for (const gap of this.#list.gaps) if (this.runs.passed(gap.test)) this.#accepted[gap.number] = gap.text;
     }
+    this.#visited = { ...kept?.visited };
     const current = this.current();
-    this.#visited = { ...kept?.visited, ...(current && { [this.folderOf(current)]: current.number }) };
+    if (current) this.#visited[this.folderOf(current)] = current.number;
     this.changed.emit();
   }
 
