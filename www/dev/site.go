@@ -64,6 +64,7 @@ func (sh *shell) packPlain(folder, signal string) error {
 	if err := sh.build(pageFiles...); err != nil {
 		return err
 	}
+	sh.say("packing the site (compressing well takes minutes the first time; PACK=-fast is quicker)")
 	flags := append(strings.Fields(os.Getenv("PACK")), "-plain", "-signal", signal, "-out", folder)
 	if err := sh.pack(flags...); err != nil {
 		return err
