@@ -36,6 +36,8 @@ wasm: ## compile what runs in a tab, build/tab.wasm
 	$(DEV)
 site: ## write the static site to DIR=public; SIGNAL=https://host/ is a tabraft serve or an MQTT broker
 	$(DEV)
+npm-files: ## build only the JavaScript library, in build/npm
+	$(DEV)
 packages: ## make the npm package, build/packages/tabraft.tgz
 	$(DEV)
 release: ## release the current commit: TAG=v1.0.0 MODULE=github.com/NAME/tabraft; PLATFORMS=linux/amd64 picks one

@@ -21,7 +21,7 @@ func TestMakefileForwardsToTargetsWithTheSameFlags(t *testing.T) {
 	if !strings.Contains(string(text), "GOFLAGS='"+goFlags+" ") {
 		t.Errorf("the Makefile does not compile with %s", goFlags)
 	}
-	forwarded := []string{"npm-files"} // package.json runs this target
+	var forwarded []string
 	for _, match := range regexp.MustCompile(`(?m)^([a-z-]+):.*\n\t\$\(DEV\)`).FindAllStringSubmatch(string(text), -1) {
 		forwarded = append(forwarded, match[1])
 		if targets[match[1]] == nil {
