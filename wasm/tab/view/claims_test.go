@@ -102,6 +102,8 @@ var claims = []claim{
 	{"The network is partitioned.", func(f *Facts) bool { return len(f.Teaching.Groups) > 1 }},
 	{"If a tab was closed, open the room again in its browser: each new tab brings one back.",
 		func(f *Facts) bool { return !f.commits() && len(f.Teaching.Groups) == 0 }},
+	{"It may be a removed server or a standby, so open tabs until enough are connected.",
+		func(f *Facts) bool { return !f.commits() && slices.Contains(f.Run.StoredHere, removedServer) }},
 	{"This browser has no WebRTC, so it cannot reach servers in other browsers.", func(f *Facts) bool { return f.Run.NoWebRTC }},
 	{"If the others have made a new link, ask them for it and open it in this browser.",
 		func(f *Facts) bool { // the other servers are in other browsers, and none could have announced a new link
@@ -137,6 +139,9 @@ var claims = []claim{
 	{"Another tab of this browser has a newer version of this page. This server keeps running. .*? update it.",
 		func(f *Facts) bool { return f.Outdated }},
 }
+
+// removedServer is stored in the browser, but is not a member.
+const removedServer raft.ID = 9
 
 // slowNetworkSuffix matches the optional note about a slow network in a message.
 const slowNetworkSuffix = `( \(slow network, 480 ms\))?`
@@ -228,7 +233,7 @@ func randomFacts(r *rand.Rand) *Facts {
 		f.Teaching.Groups = [][]raft.ID{{1}, {2, 3}}
 	}
 	if one(3) {
-		f.Run.StoredHere = []raft.ID{2, 3}
+		f.Run.StoredHere = []raft.ID{2, 3, removedServer}[:2+r.IntN(2)]
 	}
 	f.Run.Isolated, f.Run.StartsExtras, f.Outdated = one(12), one(6), one(8)
 	if one(12) {

@@ -205,6 +205,10 @@ func (f *Facts) noQuorum(s *State) (Problem, string) {
 			" The signaling server still sees the others, and this server keeps trying to connect."
 	}
 	reason += " If a tab was closed, open the room again in its browser: each new tab brings one back."
+	isOfNoHelp := func(id raft.ID) bool { return isAway(id) && !f.Node.Configuration.IsVoter(id) }
+	if slices.ContainsFunc(f.Run.StoredHere, isOfNoHelp) {
+		reason += " It may be a removed server or a standby, so open tabs until enough are connected."
+	}
 	if f.limitedToBrowser() && f.summarizePeers().noWebRTC > 0 {
 		reason += " This browser has no WebRTC, so it cannot reach servers in other browsers."
 	}

@@ -143,6 +143,11 @@ test("after a detour, the tour says how to get back to its step", () => {
   walk("failover", [{ writes: 2, cut: "C" }, "6 Heal the partition"], [{ writes: 2 }, "6 Cut off the leader"]);
 });
 
+test("without a majority, the tour does not promise that the first new tab gets the missing server", () => {
+  assert.match(stepAt("begun", { servers: "AB", closed: "B", leader: "" }).text, /another server, open one more/);
+  assert.doesNotMatch(stepAt("missed", { ...afterElection, writes: 2, closed: "B" }).text, /open one more/);
+});
+
 test("a crashed server is to be restarted, because a new tab would start another one", () => {
   const crashed = { ...afterElection, writes: 2, closed: "B", crashed: "B" };
   walk("missed", [crashed, "5 Restart B"], [{ ...crashed, closed: "BC", leader: "" }, "5 Restart B"]);

@@ -225,7 +225,9 @@ function reopen({ state, crashed }: Scene, news: string): Detour {
   // A crash in another browser, or on a page without HTTPS, looks like a closed tab.
   const advice = `If ${isOne ? absent[0]!.name : "one"} only crashed, restart it in its tab.`;
   if (!isOfThisBrowser) return { title, text: `${news} A server returns only in the browser where it ran. ${advice}` };
-  return { title, text: `${news} ${advice}`, action: { kind: "open" } };
+  // A removed server learns of its removal only from a leader. Then its tab takes the next server by itself.
+  const retry = isOne && !reachesMajority(state) ? " If a new tab brings back another server, open one more." : "";
+  return { title, text: `${news} ${advice}${retry}`, action: { kind: "open" } };
 }
 
 function cutLeader({ state, commands }: Scene): Step {
