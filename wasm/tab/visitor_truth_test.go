@@ -34,6 +34,8 @@ type serverTruth struct {
 	CommitIndex   uint64                `json:"commitIndex"` // the highest of all incarnations
 	// TaughtAt has the times at which it adopted other teaching settings, such as a partition.
 	TaughtAt []int64 `json:"taughtAt"`
+	// HeardAt has, by term, the time at which it last received an AppendEntries.
+	HeardAt map[uint64]int64 `json:"heardAt"`
 }
 
 type roleTruth struct {
@@ -75,7 +77,7 @@ func (r *roomTruth) server(id raft.ID) *serverTruth {
 	if r.servers[id] == nil {
 		joining := roleTruth{AtMs: r.clock.Now().Milliseconds(), Role: "joining"}
 		r.servers[id] = &serverTruth{Name: view.Name(id), Roles: []roleTruth{joining}, Votes: map[uint64]raft.ID{},
-			Writes: map[uint64]writeTruth{}, TaughtAt: []int64{}}
+			Writes: map[uint64]writeTruth{}, TaughtAt: []int64{}, HeardAt: map[uint64]int64{}}
 	}
 	return r.servers[id]
 }
@@ -108,6 +110,9 @@ func (r *roomTruth) noteEvent(id raft.ID, e view.Event) {
 		from, to := id, data.Peer
 		if data.Dir == "received" {
 			from, to = to, from
+			if data.Type == raft.AppendEntries.String() {
+				s.HeardAt[data.Term] = r.clock.Now().Milliseconds()
+			}
 		}
 		r.messages[fmt.Sprintf("%s %s %s %s %d", data.Dir, from, to, data.Type, data.Term)]++
 	}

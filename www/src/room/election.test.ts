@@ -78,6 +78,18 @@ test("a server that has missed the election does not blame it on a connection th
     assert.equal((await summary({ closedAt: 30, voters, news: { type: "AppendEntries", atMs } }))!.cause, cause);
 });
 
+test("the time for which a server was cut off is not called the duration of the failover", async () => {
+  const late = { type: "AppendEntries", atMs: 50_000 };
+  for (const [news, durationMs, isShown] of [
+    [late, 500, true], // the winner has measured it
+    [late, 50_000, false],
+    [undefined, 50_000, false], // the winner was cut off
+  ] as const) {
+    const { details } = (await summary({ ...(news && { news }), election: { durationMs } }))!;
+    assert.equal(details.includes("Failover took"), isShown, details);
+  }
+});
+
 test("a server that has missed a term does not say who led before the winner", async () => {
   const { headline, details, previous } = (await summary({ bearsTerm: 3 }))!;
   assert.deepEqual(

@@ -112,7 +112,8 @@ function summarize(election: Election, record: ElectionRecord, state: State): El
     leader === previous
       ? `${name(leader)} was re-elected in term ${term}.`
       : `The last leader, ${name(previous)}, ${fate}. ${elected}`;
-  const details = `${tally} ${handover ? "The handover" : "Failover"} took ${duration(durationMs)}.`;
+  const took = `${handover ? "The handover" : "Failover"} took ${duration(durationMs)}.`,
+    details = handover || isDurationOfFailover(election, record, cause) ? `${tally} ${took}` : tally;
   return { ...facts, previous, cause, headline, details };
 }
 
@@ -153,6 +154,31 @@ function hasGoneBefore({ previous, term, durationMs }: Election, record: Electio
   if (!inTime.some(({ kind, peer }) => kind === "closed" && peer === previous)) return false;
   // A voter is asked for its vote. Any other server first hears of the winner when the election is over.
   const isVoter = record.servers.some(({ id, voter }) => id === self && voter);
-  if (isVoter) return record.events.some((event) => event.type === "RequestVote" && event.term === term && !event.lost);
-  return inTime.some((event) => event.type === "AppendEntries" && event.term === term);
+  return isVoter ? hasSeenVote(record) : inTime.some((event) => event.type === "AppendEntries" && event.term === term);
+}
+
+function hasSeenVote({ term, events }: ElectionRecord): boolean {
+  return events.some((event) => event.type === "RequestVote" && event.term === term && !event.lost);
+}
+
+/** In milliseconds: by how much the times that two connected servers go without a leader may differ. */
+const silenceSlack = 1000;
+
+/**
+ * Reports whether an election's duration is the time without a leader. It is the time for which the winner, or else
+ * this server, has heard from none. That is longer for a server that was cut off while the others went on.
+ */
+function isDurationOfFailover(
+  { previous, votes, durationMs }: Election,
+  record: ElectionRecord,
+  cause: ElectionSummary["cause"],
+): boolean {
+  const { events } = record,
+    firstEntry = events.find(({ type, term }) => type === "AppendEntries" && term === record.term),
+    ownSilence = (firstEntry ?? events.at(-1)!).atMs - events[0]!.atMs;
+  if (Math.abs(durationMs - ownSilence) > silenceSlack) return durationMs < ownSilence;
+  const closing = events.findIndex(({ kind, peer }) => kind === "closed" && peer === previous),
+    whileItRan = closing < 0 ? events : events.slice(0, closing),
+    wasCutOff = whileItRan.some(({ lost, peer }) => lost && peer !== previous && votes.includes(peer));
+  return !wasCutOff && (cause !== undefined || hasSeenVote(record));
 }

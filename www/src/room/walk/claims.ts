@@ -3,6 +3,9 @@
 import { checkText, type Claims, type Finding, type Screen } from "./screen";
 import type { Truth } from "./truth";
 
+/** In milliseconds: how much earlier than a majority one server may have heard from a leader for the last time. */
+const failoverSlack = 1500;
+
 /** Checks all that a screen shows. It holds only once the news has reached the tab. */
 export function checkSettled({ card, note, ring }: Screen, truth: Truth): Finding[] {
   return [
@@ -105,6 +108,8 @@ function noteClaims(truth: Truth, note: string): Claims {
     "was cut off": () => truth.ranDuring(previous, startOf(previous, term), startOf(winner, term)),
     "NAME was elected in term N": ({ servers }) => servers[0] === winner,
     "NAME was re-elected in term N": ({ servers }) => servers[0] === winner && winner === previous,
+    "Failover took N\\.N s": ({ numbers: [seconds] }) =>
+      1000 * seconds! <= Math.max(0, startOf(winner, term) - truth.lastLedBefore(term)) + failoverSlack,
     "Votes: NAMES": ({ servers }) => servers.every((id) => truth.votedFor(id, term) === winner),
     "NAMES \\(N of N\\)": ({ servers, numbers: [n, of] }) => servers.length === n && 2 * n > of!,
   };

@@ -37,4 +37,7 @@ export const rareWalks: readonly { seed: number; text: string }[] = [
       "open:0,open:0,split:0,write:0,snapshot:1,toggle-pre-vote:0,write:0,write:0:hasty,close:2,close:0,obey:1," +
       "obey:0,write:5",
   },
+  // A server that was cut off for long misses the election of a restarted winner, or wins one itself.
+  { seed: 3, text: "open:0,open:0,cut:2,linger:0,reload:0,linger:0,heal:0" },
+  { seed: 5, text: "open:0,open:0,cut:1,linger:0,close:0,heal:1" },
 ];

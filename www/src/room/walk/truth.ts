@@ -25,6 +25,8 @@ interface RecordedServer {
   snapshotIndex: number;
   commitIndex: number;
   taughtAt: number[];
+  /** When it last heard from the leader of each term. */
+  heardAt: Record<number, number>;
 }
 
 interface Standing {
@@ -107,6 +109,15 @@ export class Truth {
   /** Returns the leader of the last term before the given one that had a leader. */
   leaderBefore(term: number): string | undefined {
     return term > 1 ? (this.leaderOf(term - 1) ?? this.leaderBefore(term - 1)) : undefined;
+  }
+
+  /** Returns when the leader before the given term last reached a majority of the present voters, or 0. */
+  lastLedBefore(term: number): number {
+    const leader = this.leaderOf(term - 1);
+    if (!leader) return term > 1 ? this.lastLedBefore(term - 1) : 0;
+    const heardAt = (id: string) => (id === leader ? Infinity : (this.recorded.servers[id]!.heardAt[term - 1] ?? 0)),
+      latestFirst = this.voters.map(heardAt).sort((a, b) => b - a);
+    return latestFirst[Math.floor(latestFirst.length / 2)] ?? 0;
   }
 
   votedFor(id: string, term: number): string | undefined {
