@@ -23,6 +23,7 @@ function after({ election, bear = {}, recordedBear, closedAt, news, voters = "BF
     id: "F",
     name: "Fox",
     leader: "O",
+    teaching: { slow: 1 },
     members: [member("Owl"), member("Fox"), ...(bear ? [{ ...member("Bear"), ...bear }] : [])],
     election: { term: 5, leader: "O", previous: "B", handover: false, votes: ["O", "F"], durationMs: 48, ...election },
   } as unknown as State;
@@ -79,14 +80,18 @@ test("a server that has missed the election does not blame it on a connection th
 });
 
 test("the time for which a server was cut off is not called the duration of the failover", async () => {
-  const late = { type: "AppendEntries", atMs: 50_000 };
-  for (const [news, durationMs, isShown] of [
-    [late, 500, true], // the winner has measured it
-    [late, 50_000, false],
-    [undefined, 50_000, false], // the winner was cut off
+  for (const [closedAt, electedAt, slow, isShown] of [
+    [30, 50_000, 1, true], // there was no majority for that long
+    [49_000, 50_000, 1, false], // this server was cut off
+    [30, 500, 1, false], // the winner was cut off
+    [undefined, 50_000, 1, false],
+    [undefined, 50_000, 50, true],
   ] as const) {
-    const { details } = (await summary({ ...(news && { news }), election: { durationMs } }))!;
-    assert.equal(details.includes("Failover took"), isShown, details);
+    const { state, record } = after({ election: { durationMs: 50_000 }, ...(closedAt && { closedAt }) });
+    state.teaching.slow = slow;
+    record.events.push({ ...record.events.at(-1)!, type: "AppendEntries", atMs: electedAt });
+    const { details } = (await new LastElection().follow(state, async () => record))!;
+    assert.equal(details.includes("Failover took 50.0 s"), isShown, `${closedAt}, ${electedAt}, ×${slow}`);
   }
 });
 

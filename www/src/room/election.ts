@@ -45,6 +45,8 @@ export class LastElection {
   #record: ElectionRecord | undefined;
   /** The server that has made the record. When another one replaces it in this page, a term can occur again. */
   #server = "";
+  /** The factor of slow motion when the record was read. */
+  #slow = 1;
 
   /** Returns the summary of the election that the current leader has won, if this server has witnessed it. */
   async follow(state: State, read: ReadRecord): Promise<ElectionSummary | undefined> {
@@ -55,8 +57,9 @@ export class LastElection {
     if (this.#record?.term !== election.term || this.#server !== state.id) {
       this.#record = await recordOf(election, read);
       this.#server = state.id;
+      this.#slow = state.teaching.slow;
     }
-    return this.#record?.term === election.term ? summarize(election, this.#record, state) : undefined;
+    return this.#record?.term === election.term ? summarize(election, this.#record, state, this.#slow) : undefined;
   }
 }
 
@@ -89,7 +92,7 @@ function withHandoverBeforeClosing(events: readonly ElectionEvent[]): ElectionEv
   return ordered;
 }
 
-function summarize(election: Election, record: ElectionRecord, state: State): ElectionSummary {
+function summarize(election: Election, record: ElectionRecord, state: State, slow: number): ElectionSummary {
   const { term, leader, handover, votes, durationMs } = election,
     name = (id: string) => record.servers.find((server) => server.id === id)?.name ?? nameOf(state, id);
   // The numbers do not add up if this server had another configuration than the winner, or lacks a voter's report.
@@ -113,7 +116,7 @@ function summarize(election: Election, record: ElectionRecord, state: State): El
       ? `${name(leader)} was re-elected in term ${term}.`
       : `The last leader, ${name(previous)}, ${fate}. ${elected}`;
   const took = `${handover ? "The handover" : "Failover"} took ${duration(durationMs)}.`,
-    details = handover || isDurationOfFailover(election, record, cause) ? `${tally} ${took}` : tally;
+    details = handover || isDurationOfFailover({ election, record, cause }, slow) ? `${tally} ${took}` : tally;
   return { ...facts, previous, cause, headline, details };
 }
 
@@ -154,31 +157,29 @@ function hasGoneBefore({ previous, term, durationMs }: Election, record: Electio
   if (!inTime.some(({ kind, peer }) => kind === "closed" && peer === previous)) return false;
   // A voter is asked for its vote. Any other server first hears of the winner when the election is over.
   const isVoter = record.servers.some(({ id, voter }) => id === self && voter);
-  return isVoter ? hasSeenVote(record) : inTime.some((event) => event.type === "AppendEntries" && event.term === term);
+  if (isVoter) return record.events.some((event) => event.type === "RequestVote" && event.term === term && !event.lost);
+  return inTime.some((event) => event.type === "AppendEntries" && event.term === term);
 }
 
-function hasSeenVote({ term, events }: ElectionRecord): boolean {
-  return events.some((event) => event.type === "RequestVote" && event.term === term && !event.lost);
-}
-
-/** In milliseconds: by how much the times that two connected servers go without a leader may differ. */
-const silenceSlack = 1000;
+/** In milliseconds, at normal speed: the longest silence of a leader that a few election timeouts explain. */
+const usualSilence = 2000;
 
 /**
- * Reports whether an election's duration is the time without a leader. It is the time for which the winner, or else
- * this server, has heard from none. That is longer for a server that was cut off while the others went on.
+ * Reports whether an election's duration is the time without a leader. It is the time for which one server has heard
+ * from none, which is much longer if that server was cut off while the others went on. So a long duration counts only
+ * if this server has heard from the leader until its connection closed, and has then waited as long itself.
  */
 function isDurationOfFailover(
-  { previous, votes, durationMs }: Election,
-  record: ElectionRecord,
-  cause: ElectionSummary["cause"],
+  { election, record, cause }: Pick<ElectionSummary, "election" | "record" | "cause">,
+  slow: number,
 ): boolean {
+  const { previous, term, durationMs } = election,
+    usual = usualSilence * slow;
+  if (durationMs <= usual) return true;
+  if (cause !== "went away") return false;
   const { events } = record,
-    firstEntry = events.find(({ type, term }) => type === "AppendEntries" && term === record.term),
-    ownSilence = (firstEntry ?? events.at(-1)!).atMs - events[0]!.atMs;
-  if (Math.abs(durationMs - ownSilence) > silenceSlack) return durationMs < ownSilence;
-  const closing = events.findIndex(({ kind, peer }) => kind === "closed" && peer === previous),
-    whileItRan = closing < 0 ? events : events.slice(0, closing),
-    wasCutOff = whileItRan.some(({ lost, peer }) => lost && peer !== previous && votes.includes(peer));
-  return !wasCutOff && (cause !== undefined || hasSeenVote(record));
+    sinceHeartbeat = (event: ElectionEvent | undefined) => (event?.atMs ?? NaN) - events[0]!.atMs;
+  const closing = events.find(({ kind, peer }) => kind === "closed" && peer === previous),
+    firstEntry = events.find((event) => event.type === "AppendEntries" && event.term === term);
+  return sinceHeartbeat(closing) <= usual && durationMs <= sinceHeartbeat(firstEntry) + usual / 2;
 }

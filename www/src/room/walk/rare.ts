@@ -40,4 +40,11 @@ export const rareWalks: readonly { seed: number; text: string }[] = [
   // A server that was cut off for long misses the election of a restarted winner, or wins one itself.
   { seed: 3, text: "open:0,open:0,cut:2,linger:0,reload:0,linger:0,heal:0" },
   { seed: 5, text: "open:0,open:0,cut:1,linger:0,close:0,heal:1" },
+  // The winner was cut off for long, and the old leader learns of the election much later.
+  {
+    seed: 9460067,
+    text:
+      "open:0,open:0,close:0,obey:3,write:0,obey:1,return:0,close:0,cut:4,split:0,restart:5," +
+      "toggle-check-quorum:0:hasty,close:6,obey:0",
+  },
 ];
