@@ -86,7 +86,7 @@ var claims = []claim{
 	{"Connecting to the signaling server, to find the other servers.", func(f *Facts) bool { return f.isNew() && f.signals(mesh.SignalingConnecting) }},
 	{"This page connects the tabs of one browser only, and no other tab of this browser is in this room. Make a room .*? address.",
 		func(f *Facts) bool { return f.isNew() && f.signals(mesh.SignalingNone) && !f.any(near) }},
-	{"No server of this room is online. .*? address.",
+	{"No server of this room is online with this link. .*? address.",
 		func(f *Facts) bool { return f.isNew() && f.signals(mesh.SignalingConnected) && !f.any(present) }},
 	{"All servers that are here now are in a browser without WebRTC, .*? in another browser.",
 		func(f *Facts) bool {

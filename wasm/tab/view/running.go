@@ -142,9 +142,9 @@ func (f *Facts) joiningProblem() (Problem, string) {
 		return Alone, "This page connects the tabs of one browser only, and no other tab of this browser is in " +
 			"this room. Make a room of your own" + f.howToCreateRoom()
 	case n.present == 0 && n.sameBrowser == 0:
-		return Alone, "No server of this room is online. This server joins automatically when one appears. If " +
-			"the room has a new link, ask for it. Safari also deletes rooms that were not visited for seven " +
-			"days. If no server can come back, make a new room" + f.howToCreateRoom()
+		return Alone, "No server of this room is online with this link. This server joins automatically when one " +
+			"appears. If the room has a new link, ask for it. Safari also deletes rooms that were not " +
+			"visited for seven days. If no server can come back, make a new room" + f.howToCreateRoom()
 	case f.onlyNewcomers():
 		return Alone, "The other servers here are also waiting to join, and no member of the cluster is online. " +
 			"Open the room in a browser that has one. If there is none, make a new room" + f.howToCreateRoom()

@@ -317,7 +317,8 @@ test("the warning about a new link names the offline servers", () => {
   const [lynx, otter, heron] = state().members as [Member, Member, Member];
   assert.equal(
     newLinkText(state()),
-    "The link above will stop working, and every server in the room will get the new one. To exclude someone, " +
+    "The link above will stop working for newcomers, and every server in the room will get the new one. " +
+      "To exclude someone, " +
       "remove their servers and replace the link right away, because until then they can rejoin.",
   );
   const away = newLinkText(

@@ -312,7 +312,7 @@ export function newLinkText(state: State): string {
   const missing =
     away.length === 0 ? "" : ` Away: ${away.join(", ")}. Send their owners the new link so that they can return.`;
   return (
-    `The link above will stop working, and every server in the room will get the new one. To exclude ` +
+    `The link above will stop working for newcomers, and every server in the room will get the new one. To exclude ` +
     `someone, remove their servers and replace the link right away, because until then they can rejoin.${missing}`
   );
 }

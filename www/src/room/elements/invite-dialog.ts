@@ -101,7 +101,7 @@ export class InviteDialog extends HTMLElement {
   async #renewed(link: string): Promise<void> {
     this.#renew.open = false;
     await this.#load(link);
-    say(this.#status, "This is the new link. The old one no longer works.");
+    say(this.#status, "This is the new link. The old one now works only in browsers that have got this one.");
   }
 
   #show(link: string): void {
