@@ -3,6 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { roomOf, snapshotAfter } from "./helpers.js";
 
 const [seeds = 24, first = 1] = process.argv.slice(2).map(Number);
@@ -82,7 +83,7 @@ function checkRejection({ code, message }) {
   if (code !== "uncertain") assert.match(message, /refused by the rules|256 levels|at most 10485760/);
 }
 
-async function check(room, seed) {
+async function check(room, seed, signal) {
   const [member] = room.members;
   const pick = generator(Math.imul(seed, 0x9e3779b9)),
     name = `seed ${seed}`,
@@ -105,8 +106,9 @@ async function check(room, seed) {
   }
   pages.push(open()); // this page loads a snapshot and the actions after it
   await pages.at(-1).ready;
-  await room.settled();
-  assert.ok(live.state.seq >= latest.seq, "an acknowledged action is lost");
+  // The other seeds keep the room too busy for room.settled(). If an acknowledged action is lost, this times out.
+  const newest = () => Math.max(latest.seq, ...pages.map(({ state }) => state.seq));
+  while (pages.some(({ error, state }) => !error && state.seq < newest())) await sleep(10, null, { signal });
   for (const page of pages) {
     assert.equal(page.error, undefined);
     assert.ok(describe(page.state) === describe(live.state), `page ${pages.indexOf(page)} has another state`);
@@ -116,5 +118,6 @@ async function check(room, seed) {
 
 test("live, reloaded and late pages agree", { concurrency: 24, timeout: 600_000 }, async (t) => {
   const room = await roomOf(t, 1);
-  await Promise.all(Array.from({ length: seeds }, (_, i) => t.test(`seed ${first + i}`, () => check(room, first + i))));
+  const testSeed = (seed) => t.test(`seed ${seed}`, () => check(room, seed, t.signal));
+  await Promise.all(Array.from({ length: seeds }, (_, i) => testSeed(first + i)));
 });
