@@ -118,6 +118,7 @@ func (inc *incarnation) findExtras(links []mesh.LinkStatus) {
 	if !inc.lacksMajority() {
 		return
 	}
+	inc.s.followStoredLink()
 	if extras.AtStart && inc.hasOlderTab(links) {
 		inc.s.seenOthers.Store(true)
 	}

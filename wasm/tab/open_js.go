@@ -145,6 +145,7 @@ func (p *Page) openOwn(d *disk.Disk, c Config, observer func(view.Event)) (*Serv
 		p.Request("ephemeral", map[string]any{"key": key, "held": held})
 	}
 	c.Extras = &Extras{AtStart: p.ExtrasAtStart, Stored: store.otherServers,
+		Link: func() (string, error) { return store.disk.Link(c.Room.ID()) },
 		Run:  func(ids []raft.ID) { p.Request("extras", ids) },
 		Stop: func() { p.Request("no extras", nil) }}
 	c.Ended = func(why error) {

@@ -16,7 +16,8 @@ import (
 // members are kept.
 //
 // A server that is offline misses the key, and finds nobody when it returns. If its user opens the new link in the same
-// browser, the server continues with the same identity, since its storage does not depend on the key.
+// browser, the server continues with the same identity, since its storage does not depend on the key. If another tab of
+// its browser has stored the new link, the server follows that by itself.
 
 // linkKey holds the fragment of the room's newest link. It is unset until the first rotation.
 const linkKey = kv.Hidden + "link"
@@ -66,6 +67,20 @@ func (inc *incarnation) followLink() {
 	if link != inc.link {
 		inc.link = link
 		go inc.s.changeRoom(link)
+	}
+}
+
+// followStoredLink switches to a newer link that another tab has stored, while this server was crashed or its page
+// suspended. It blocks on storage.
+func (s *Server) followStoredLink() {
+	if s.cfg.Extras.Link == nil {
+		return
+	}
+	link, err := s.cfg.Extras.Link()
+	if err != nil {
+		s.cfg.Logger.Warn("look for a new link of the room", "error", err)
+	} else if room, err := client.ParseFragment(link); err == nil && room.Newer(s.currentRoom()) {
+		s.changeRoom(link)
 	}
 }
 

@@ -7,9 +7,11 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"tabraft/raft"
 	"tabraft/raft/node"
 	"tabraft/raft/testkit/must"
 )
@@ -86,6 +88,27 @@ func TestNewLink(t *testing.T) {
 		})
 		w.awaitSame(append(present, back, invited)...)
 		w.await("it has stored the new link", func() bool { return back.home.storedRoom() == next })
+	})
+}
+
+// A server that has missed a new link finds it in its browser's storage, where another tab has put it.
+func TestRestartedServerFollowsTheLinkOfItsBrowser(t *testing.T) {
+	linkWorld(t, func(t *testing.T, w *world) {
+		var stored atomic.Value
+		stored.Store("")
+		w.extras = &Extras{
+			Stored: func() ([]raft.ID, error) { return nil, nil },
+			Link:   func() (string, error) { return stored.Load().(string), nil },
+		}
+		servers := w.tabs(3, "broadcast")
+		leader := w.awaitLeader(servers...)
+		crashed := without(servers, leader)[0]
+		crashed.Crash()
+		must.Succeed(t, leader.NewLink())
+		stored.Store(leader.currentRoom().Fragment())
+		must.Succeed(t, crashed.Restart())
+		w.awaitLink(servers...)
+		crashed.must(put("back", "x"))
 	})
 }
 

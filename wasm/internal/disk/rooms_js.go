@@ -75,6 +75,16 @@ func (d *Disk) PutRoom(room Room) (known Room, err error) {
 	return known, err
 }
 
+// Link returns the stored Room.Link of a room, or "" if there is none.
+func (d *Disk) Link(room string) (string, error) {
+	var known []Room
+	err := d.run(storeRooms, func(t *tx) { t.read(storeRooms, room, &known, func() {}) })
+	if err != nil || len(known) == 0 {
+		return "", err
+	}
+	return known[0].Link, nil
+}
+
 // SetLink stores the new link of a room.
 func (d *Disk) SetLink(room, link string) error {
 	return d.changeRoom(room, func(r *Room) { r.Link = link })
