@@ -32,7 +32,9 @@ func (b *browser) openAs(url string) *tab {
 	created, err := callBrowser(b, target.CreateTarget,
 		target.CreateTargetParams{URL: url, BrowserContextID: own.BrowserContextID, NewWindow: &yes})
 	must.Succeed(b.t, err)
-	return b.adopt(created.TargetID)
+	tb := b.adopt(created.TargetID)
+	waitTrue(b.t, tb, "the page to replace the blank one", loadTimeout, `location.href !== "about:blank"`)
+	return tb
 }
 
 // openClass opens the teacher's page, and returns the link for the students.

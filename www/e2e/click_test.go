@@ -1,7 +1,9 @@
 package e2e
 
 import (
+	"net/http"
 	"testing"
+	"time"
 
 	"tabraft/raft/testkit/tier"
 )
@@ -57,4 +59,18 @@ func TestLeaveByNeedsNoAnswer(t *testing.T) {
 	waitPage(`location.pathname === "/docs/"`)
 	tb.leaveBy(`window.isOld = true, new Promise(() => location.reload())`)
 	waitPage(`!window.isOld`)
+}
+
+func TestOpenAsWaitsForASlowPage(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	slow := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		time.Sleep(2 * time.Second)
+		w.Write([]byte("<p>slow"))
+	})
+	var protocol string
+	startBrowser(t, browserOptions{}).openAs(below(t, "/slow", slow)).eval("location.protocol", &protocol)
+	if protocol != "http:" {
+		t.Errorf("a script ran in a page of %s", protocol)
+	}
 }
