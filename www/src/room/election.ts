@@ -177,9 +177,13 @@ function isDurationOfFailover(
     usual = usualSilence * slow;
   if (durationMs <= usual) return true;
   if (cause !== "went away") return false;
-  const { events } = record,
-    sinceHeartbeat = (event: ElectionEvent | undefined) => (event?.atMs ?? NaN) - events[0]!.atMs;
-  const closing = events.find(({ kind, peer }) => kind === "closed" && peer === previous),
-    firstEntry = events.find((event) => event.type === "AppendEntries" && event.term === term);
-  return sinceHeartbeat(closing) <= usual && durationMs <= sinceHeartbeat(firstEntry) + usual / 2;
+
+  const { events } = record;
+  const [lastHeartbeat] = events;
+  const closing = events.find(({ kind, peer }) => kind === "closed" && peer === previous);
+  const firstEntry = events.find((event) => event.type === "AppendEntries" && event.term === term);
+  if (!lastHeartbeat || !closing || !firstEntry) return false;
+  const heardUntilClosing = closing.atMs - lastHeartbeat.atMs <= usual;
+  const ownWait = firstEntry.atMs - lastHeartbeat.atMs;
+  return heardUntilClosing && durationMs <= ownWait + usual / 2;
 }
