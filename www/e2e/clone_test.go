@@ -74,6 +74,30 @@ func TestWholeBuildInAnUnusualPlace(t *testing.T) {
 	}
 }
 
+// The JavaScript guide's way without npm: Go alone builds the library, and a plain page needs two of its files.
+func TestPlainPageWithoutNpm(t *testing.T) {
+	tier.Nightly(t)
+	t.Parallel()
+	failingTools := t.TempDir()
+	for _, name := range []string{"node", "npm", "npx"} {
+		must.Succeed(t, os.WriteFile(filepath.Join(failingTools, name), []byte("#!/bin/sh\nexit 127\n"), 0o755))
+	}
+	p := project{t, t.TempDir()}
+	library := filepath.Join(p.folder, "raft")
+	must.Succeed(t, os.Mkdir(library, 0o755))
+
+	command := clonePlace{folder: "tabraft"}.create(t)
+	build := command(`make npm-files && cp build/npm/tabraft.js build/npm/tab.wasm "$LIBRARY"`)
+	build.Env = append(build.Env, "LIBRARY="+library, "PATH="+failingTools+":"+os.Getenv("PATH"))
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("make npm-files: %v\n%s", err, out)
+	}
+
+	p.write("main.js", `import { join } from "./raft/tabraft.js"; window.tabraft = await join();`)
+	p.page("main.js")
+	threeTabs(t, p.serve("."), byBroadcast)
+}
+
 // create clones the repository, and returns a function that prepares a shell's command line in the clone.
 func (p clonePlace) create(t *testing.T) (command func(line string) *exec.Cmd) {
 	home := t.TempDir()
