@@ -44,7 +44,8 @@ type labRunOptions struct {
 func labRun(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	flags := newFlags("lab run", labRunAbout)
 	o := labRunOptions{Options: builder.Options{Parallel: runtime.GOMAXPROCS(0), Judge: true}}
-	flags.StringVar(&o.Run, "run", "", "select tests by a `pattern`, as go test -run does: 3A, 2A, Figure8, ...; empty for all")
+	flags.StringVar(&o.Run, "run", "",
+		"select tests by a `pattern`, as go test -run does: 3A, 2A, Figure8, ...; empty for all")
 	flags.IntVar(&o.Count, "count", 1, "how many times to run each test, each time with the next seed")
 	flags.Uint64Var(&o.Seed, "seed", 0, "the first seed; 0 for a random one")
 	flags.BoolVar(&o.Real, "real", false, "run in real time, as the course does")

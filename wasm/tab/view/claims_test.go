@@ -80,11 +80,14 @@ var claims = []claim{
 			return !f.commits() && f.signals(mesh.SignalingConnected) && f.any(lost)
 		}},
 	{"Not yet: the cluster is full: 64 servers.", func(f *Facts) bool { return f.isNew() && f.Run.JoinError == errFull }},
-	{"The signaling server cannot be reached, so servers elsewhere cannot be found.", func(f *Facts) bool { return f.isNew() && f.signals(mesh.SignalingOffline) }},
+	{"The signaling server cannot be reached, so servers elsewhere cannot be found.",
+		func(f *Facts) bool { return f.isNew() && f.signals(mesh.SignalingOffline) }},
 	{"The signaling server cannot be reached, so this server cannot find the others. It keeps trying. .*make run.*",
 		func(f *Facts) bool { return f.isNew() && f.signals(mesh.SignalingOffline) && !f.any(near) }},
-	{"Connecting to the signaling server, to find the other servers.", func(f *Facts) bool { return f.isNew() && f.signals(mesh.SignalingConnecting) }},
-	{"This page connects the tabs of one browser only, and no other tab of this browser is in this room. Make a room .*? address.",
+	{"Connecting to the signaling server, to find the other servers.",
+		func(f *Facts) bool { return f.isNew() && f.signals(mesh.SignalingConnecting) }},
+	{"This page connects the tabs of one browser only, and no other tab of this browser is in this room. " +
+		"Make a room .*? address.",
 		func(f *Facts) bool { return f.isNew() && f.signals(mesh.SignalingNone) && !f.any(near) }},
 	{"No server of this room is online with this link. .*? address.",
 		func(f *Facts) bool { return f.isNew() && f.signals(mesh.SignalingConnected) && !f.any(present) }},
@@ -98,16 +101,19 @@ var claims = []claim{
 	{"The signaling server rejects this server, which keeps retrying: .*?room-full.",
 		func(f *Facts) bool { return !f.commits() && f.Run.Mesh.Refusal == error(errRefused) }},
 
-	{"1 of 3 servers connected, 2 needed: nothing can commit here.", func(f *Facts) bool { return !f.commits() && f.reached() == 1 }},
+	{"1 of 3 servers connected, 2 needed: nothing can commit here.",
+		func(f *Facts) bool { return !f.commits() && f.reached() == 1 }},
 	{"The network is partitioned.", func(f *Facts) bool { return len(f.Teaching.Groups) > 1 }},
 	{"If a tab was closed, open the room again in its browser: each new tab brings one back.",
 		func(f *Facts) bool { return !f.commits() && len(f.Teaching.Groups) == 0 }},
 	{"It may be a removed server or a standby, so open tabs until enough are connected.",
 		func(f *Facts) bool { return !f.commits() && slices.Contains(f.Run.StoredHere, removedServer) }},
-	{"This browser has no WebRTC, so it cannot reach servers in other browsers.", func(f *Facts) bool { return f.Run.NoWebRTC }},
+	{"This browser has no WebRTC, so it cannot reach servers in other browsers.",
+		func(f *Facts) bool { return f.Run.NoWebRTC }},
 	{"If the others have made a new link, ask them for it and open it in this browser.",
 		func(f *Facts) bool { // the other servers are in other browsers, and none could have announced a new link
-			return f.reached() == 1 && len(f.Run.StoredHere) < 2 && f.Now-f.Run.Began >= time.Minute && f.Now-f.Run.Reports[2].At >= time.Minute && f.Now-f.Run.Reports[3].At >= time.Minute
+			lastNews := max(f.Run.Began, f.Run.Reports[2].At, f.Run.Reports[3].At)
+			return f.reached() == 1 && len(f.Run.StoredHere) < 2 && f.Now-lastNews >= time.Minute
 		}},
 	{"If the others are gone for good, continue without them.", func(f *Facts) bool {
 		return !f.commits() && f.Now-f.Run.LeaderlessSince >= 10*time.Second &&
@@ -124,7 +130,8 @@ var claims = []claim{
 	{"The signaling server cannot be reached, and the browser blocks .*? Local Network Access .*? by itself.",
 		func(f *Facts) bool { return f.Run.LocalNetworkDenied && f.signals(mesh.SignalingOffline) }},
 
-	{"This browser has no WebRTC, so only its own tabs can take part. For others to join, .*? another browser.", func(f *Facts) bool { return f.Run.NoWebRTC }},
+	{"This browser has no WebRTC, so only its own tabs can take part. For others to join, .*? another browser.",
+		func(f *Facts) bool { return f.Run.NoWebRTC }},
 	{"The cluster works, but the signaling server rejects this server, which keeps retrying: .*?room-full.",
 		func(f *Facts) bool { return f.commits() && f.Run.Mesh.Refusal == error(errRefused) }},
 	{"The signaling server cannot be reached. The cluster keeps running without it, but no server from elsewhere " +
@@ -163,7 +170,8 @@ func (f *Facts) isNew() bool { return !f.Node.Configuration.IsMember(f.ID) }
 func (f *Facts) reached() (n int) {
 	for _, id := range f.Node.Configuration.Voters {
 		up := f.any(func(k mesh.LinkStatus) bool { return k.Peer.ID == id && k.Transport != "" })
-		if id == f.ID || up && !f.Run.Isolated && f.Node.Foreign[id] != f.Node.Cluster && (len(f.Teaching.Groups) == 0 || f.Teaching.group(id) == f.Teaching.group(f.ID)) {
+		sameSide := len(f.Teaching.Groups) == 0 || f.Teaching.group(id) == f.Teaching.group(f.ID)
+		if id == f.ID || up && sameSide && !f.Run.Isolated && f.Node.Foreign[id] != f.Node.Cluster {
 			n++
 		}
 	}
@@ -178,7 +186,10 @@ func randomFacts(r *rand.Rand) *Facts {
 	f := healthyFacts(3)
 	one := func(of int) bool { return r.IntN(of) == 0 }
 	f.Run.Began = f.Now - []time.Duration{time.Second, 10 * time.Second, 2 * time.Minute}[r.IntN(3)]
-	f.Run.Mesh.Signaling = []mesh.SignalingState{mesh.SignalingConnected, mesh.SignalingConnected, mesh.SignalingConnecting, mesh.SignalingOffline, mesh.SignalingNone}[r.IntN(5)]
+	f.Run.Mesh.Signaling = []mesh.SignalingState{
+		mesh.SignalingConnected, mesh.SignalingConnected, mesh.SignalingConnecting, mesh.SignalingOffline,
+		mesh.SignalingNone,
+	}[r.IntN(5)]
 	f.Run.NoWebRTC = one(5)
 	for _, id := range []raft.ID{2, 3} {
 		k := &f.Run.Mesh.Links[id-2]
@@ -233,7 +244,10 @@ func randomFacts(r *rand.Rand) *Facts {
 		f.Teaching.Groups = [][]raft.ID{{1}, {2, 3}}
 	}
 	if one(3) {
-		f.Run.StoredHere = []raft.ID{2, 3, removedServer}[:2+r.IntN(2)]
+		f.Run.StoredHere = []raft.ID{2, 3}
+		if one(2) {
+			f.Run.StoredHere = append(f.Run.StoredHere, removedServer)
+		}
 	}
 	f.Run.Isolated, f.Run.StartsExtras, f.Outdated = one(12), one(6), one(8)
 	if one(12) {

@@ -35,8 +35,8 @@ export interface Parts {
 }
 
 /**
- * The test of each claim, by a regular expression for a part of a sentence. In it, NAME stands for a server, NAMES for a
- * list of them, N for a number, and “” for a write.
+ * The test of each claim, by a regular expression for a part of a sentence. In it, NAME stands for a server, NAMES for
+ * a list of them, N for a number, and “” for a write.
  */
 export type Claims = Record<string, (parts: Parts) => boolean>;
 
