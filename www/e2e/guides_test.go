@@ -82,6 +82,13 @@ func TestJavaScriptGuideOnTwoDevices(t *testing.T) {
 	waitQuorum(t, 1, first, second)
 	c.put(second, "color", "green")
 	c.waitAcked(first, second)
+
+	// A guest who pastes the link into a tab that already shows the page changes only the fragment.
+	third := startBrowser(t, browserOptions{}).open(page)
+	waitTrue(t, third, "a room of its own", loadTimeout, "window.tabraft !== undefined")
+	third.leaveBy(fmt.Sprintf("location.assign(%q)", link))
+	waitTrue(t, third, "the room of the pasted link", gatherTimeout,
+		`window.tabraft?.get("color").then(({ value }) => value === "green", () => false)`)
 }
 
 func TestConsoleExamples(t *testing.T) {
