@@ -26,7 +26,8 @@ const (
 	// on tabraft's own page, and with the room "new" in join().
 	Alone Problem = "alone"
 	// This server cannot reach a quorum, so nothing commits. If the device is offline, wait. Otherwise reopen the other
-	// servers' tabs or, if they are gone for good, call found().
+	// servers' tabs or, if they are gone for good, call found(). This can also appear for a moment while
+	// another tab reloads.
 	NoQuorum Problem = "no-quorum"
 	// This server knows no leader at the moment. Commands wait until one is elected.
 	NoLeader Problem = "no-leader"
