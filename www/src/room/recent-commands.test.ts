@@ -131,6 +131,19 @@ test("a server that has returned and left again is no longer said to lack a writ
   assert.equal((await tab.show({}, {}, { ...closed, lastIndex: 1 }))[2], "x = 1 ?");
 });
 
+test("a server that has returned and left between two states may have any write of that time", async () => {
+  const closed = { reachable: false, lastIndex: 0, commitIndex: 0 };
+  const reportsBefore = [{ ageMs: null }, { term: 1 }, { lastIndex: 0 }];
+  for (const before of reportsBefore) {
+    const tab = Object.assign(new Tab(), { log: ["no-op"] });
+    await tab.show({}, {}, { ...closed, lastIndex: 1, ...before });
+    tab.log.push("put x = 1");
+    assert.equal((await tab.show({}, {}, { ...closed, lastIndex: 1 }))[2], "x = 1 ?", JSON.stringify(before));
+    tab.log.push("put y = 2");
+    assert.equal((await tab.show({}, {}, { ...closed, lastIndex: 1 }))[2], "x = 1 ?, y = 2 missing");
+  }
+});
+
 test("an old leader in a later term is no longer said to store its uncommitted write", async () => {
   const tab = Object.assign(new Tab(), { log: ["put x = 1"] }),
     uncommitted = { commitIndex: 0 };

@@ -36,15 +36,18 @@ export class RecentCommands {
   #self = "";
   /** The mark of each member's copy of each command, by markKey. */
   #marks = new Map<string, Mark | undefined>();
-  /** For each member that is away: the highest index that it can have received before it left. */
-  #leftAt = new Map<string, number>();
+  /** For each member that is away: its last report, and the highest index that it can have received before it left. */
+  #departures = new Map<string, { report: string; leftAt: number }>();
 
   /** Notes when members leave. It needs all states, also those that a hidden page does not draw. */
   observe({ members }: State): void {
     const highest = Math.max(...members.map(({ lastIndex }) => lastIndex));
     for (const member of members) {
-      if (!isAway(member)) this.#leftAt.delete(member.id);
-      else if (!this.#leftAt.has(member.id)) this.#leftAt.set(member.id, highest);
+      // Another report shows that the member has been connected since the last state, although no state says so.
+      const report = member.ageMs === null ? "none" : `${member.term} ${member.lastIndex}`;
+      if (!isAway(member)) this.#departures.delete(member.id);
+      else if (this.#departures.get(member.id)?.report !== report)
+        this.#departures.set(member.id, { report, leftAt: highest });
     }
   }
 
@@ -113,7 +116,7 @@ export class RecentCommands {
     for (const member of membersOf(state)) {
       for (const command of this.#commands) {
         const key = markKey(member.id, command),
-          mark = markOf(command, member, state, this.#leftAt.get(member.id));
+          mark = markOf(command, member, state, this.#departures.get(member.id)?.leftAt);
         this.#marks.set(key, combine(before.get(key), mark, { member, command, state }));
       }
     }

@@ -47,4 +47,12 @@ export const rareWalks: readonly { seed: number; text: string }[] = [
       "open:0,open:0,close:0,obey:3,write:0,obey:1,return:0,close:0,cut:4,split:0,restart:5," +
       "toggle-check-quorum:0:hasty,close:6,obey:0",
   },
+  // A hidden tab restarts, and the leader writes and crashes before that tab gets its next state.
+  {
+    seed: 6859810296,
+    text:
+      fiveTabs +
+      "open:0,obey:2,reload:3:hasty,obey:0:hasty,obey:4,close:2:hasty,obey:0,obey:0,crash:3,linger:4,close:2,cut:6," +
+      "write:0:hasty,close:1:hasty,open:0,obey:0:hasty,open:0,crash:3,obey:4,restart:4:hasty,write:0:hasty,crash:0",
+  },
 ];
