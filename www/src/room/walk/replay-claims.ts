@@ -56,15 +56,18 @@ function claimsAt({ atMs, messages, servers: drawn }: ReplayFrame, truth: Truth,
   const ends = messages.flatMap(({ from, to }) => [from, to]),
     areEnds = ({ servers }: Parts) => servers.every((id) => ends.includes(id));
   const rolesAround = (id: string) => truth.rolesDuring(id, atMs - roleDelay, atMs + roleDelay),
-    campaigns = (id: string) => rolesAround(id).some(({ role }) => role.endsWith("candidate"));
+    campaignOf = (id: string) => rolesAround(id).find(({ role }) => role.endsWith("candidate")),
+    campaigns = (id: string) => campaignOf(id) !== undefined;
   const wasCandidate = (id: string, from: number, to = from) =>
     truth.rolesDuring(id, 0, Infinity).some(({ role, term }) => role === "candidate" && from <= term && term <= to);
   const isAway = (id: string) => truth.stoppedDuring(id, atMs - openDelay, atMs + 1),
     runs = (id: string) => truth.ranDuring(id, atMs - closeDelay, atMs + 1);
+  // Only this campaign's requests show who votes in it. A later campaign may have other voters.
   const asked = (id: string, peer: string) => {
-    const terms = rolesAround(id).map(({ term }) => term + 1),
-      messages = terms.map((term) => `sent ${id} ${peer} RequestPreVote ${term}`);
-    return Object.values(request("messages", { room, messages })).some((count) => count > 0);
+    const { role, term } = campaignOf(id)!;
+    const kind = role === "precandidate" ? `RequestPreVote ${term + 1}` : `RequestVote ${term}`;
+    const message = `sent ${id} ${peer} ${kind}`;
+    return request("messages", { room, messages: [message] })[message] !== 0;
   };
   const preVotesOf = (id: string) => {
     const terms = new Set(truth.rolesDuring(id, 0, Infinity).map(({ term }) => term + 1)),
