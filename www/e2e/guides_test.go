@@ -83,12 +83,22 @@ func TestJavaScriptGuideOnTwoDevices(t *testing.T) {
 	c.put(second, "color", "green")
 	c.waitAcked(first, second)
 
-	// A guest who pastes the link into a tab that already shows the page changes only the fragment.
-	third := startBrowser(t, browserOptions{}).open(page)
-	waitTrue(t, third, "a room of its own", loadTimeout, "window.tabraft !== undefined")
+	// A guest who pastes the link into a tab that already shows the page changes only the fragment. That must work also
+	// if join() has not succeeded there, as after a link that was cut short.
+	const isInRoom = `window.tabraft?.get("color").then(({ value }) => value === "green", () => false)`
+	third := startBrowser(t, browserOptions{}).open(link[:len(link)-5])
+	waitTrue(t, third, "the page", loadTimeout, `document.readyState === "complete"`)
 	third.leaveBy(fmt.Sprintf("location.assign(%q)", link))
-	waitTrue(t, third, "the room of the pasted link", gatherTimeout,
-		`window.tabraft?.get("color").then(({ value }) => value === "green", () => false)`)
+	waitTrue(t, third, "the room of the pasted link", gatherTimeout, isInRoom)
+
+	// A reload at an anchor would take the guest out of the room.
+	third.leaveBy(`{
+		let reloads = false
+		navigation.addEventListener("navigate", (event) => { reloads ||= event.navigationType === "reload" })
+		addEventListener("hashchange", () => { window.hasStayed = !reloads })
+		location.assign("#help")
+	}`)
+	waitTrue(t, third, "the anchor, without a reload", spreadTimeout, "window.hasStayed === true")
 }
 
 func TestConsoleExamples(t *testing.T) {
