@@ -139,23 +139,25 @@ func TestTURNPasswordsAfterSleep(t *testing.T) {
 // server logs that warning once.
 func TestClosedPortIsLogged(t *testing.T) {
 	for kind, reached := range map[Kind]bool{KindTab: false, KindNative: true, KindStudent: false} {
-		log := make(lines, 100)
-		_, web := start(t, Config{STUNPort: 3478, STUNContacted: func() bool { return reached },
-			Limits: Limits{PingInterval: 10 * time.Millisecond}, Logger: slog.New(slog.NewTextHandler(log, nil))})
-		first := join(t, web, tokenA, classPeer(1, 1, kind))
-		if kind == KindStudent { // a class needs no STUN or TURN server
-			join(t, web, tokenA, classPeer(2, 1, KindTeacher), first.peer)
-		} else {
-			join(t, web, tokenA, classPeer(2, 1, kind), first.peer)
-		}
-		first.expect(TypeJoined)
-		for range 20 { // wait for 20 pings; before each one, the server decides whether to warn
-			first.expectAny()
-		}
-		warned := len(log) == 1 && strings.Contains(<-log, "let its port through the firewall")
-		if warned != (kind == KindTab) || len(log) > 0 {
-			t.Errorf("%s: reached: %v, warned: %v, %d more lines", kind, reached, warned, len(log))
-		}
+		t.Run(string(kind), func(t *testing.T) {
+			log := make(lines, 100)
+			_, web := start(t, Config{STUNPort: 3478, STUNContacted: func() bool { return reached },
+				Limits: Limits{PingInterval: 10 * time.Millisecond}, Logger: slog.New(slog.NewTextHandler(log, nil))})
+			first := join(t, web, tokenA, classPeer(1, 1, kind))
+			if kind == KindStudent { // a class needs no STUN or TURN server
+				join(t, web, tokenA, classPeer(2, 1, KindTeacher), first.peer)
+			} else {
+				join(t, web, tokenA, classPeer(2, 1, kind), first.peer)
+			}
+			first.expect(TypeJoined)
+			for range 20 { // wait for 20 pings; before each one, the server decides whether to warn
+				first.expectAny()
+			}
+			warned := len(log) == 1 && strings.Contains(<-log, "let its port through the firewall")
+			if warned != (kind == KindTab) || len(log) > 0 {
+				t.Errorf("reached: %v, warned: %v, %d more lines", reached, warned, len(log))
+			}
+		})
 	}
 }
 

@@ -27,7 +27,8 @@ const (
 	// PingInterval is how long a client may be silent before the server pings it. Most clients send their own pings
 	// more often.
 	PingInterval = 10 * time.Second
-	// PongWait is how long a client may be silent before the server disconnects it.
+	// PongWait is how long a client may be silent before the server disconnects it. An unfinished message counts as
+	// silence.
 	PongWait = 15 * time.Second
 	// MaxQueueMessages and MaxQueueBytes bound the messages that wait for one receiver. At either limit the server
 	// closes the receiver's connection with CodeSlow.

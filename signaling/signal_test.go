@@ -5,7 +5,10 @@ package signaling
 import (
 	"bytes"
 	"encoding/base64"
+	"reflect"
 	"testing"
+
+	"tabraft/raft/testkit/must"
 )
 
 // The server relays a signal's payload without decoding it, and the result must equal what Message.Encode produces.
@@ -35,4 +38,51 @@ func TestRelayedSignalMatchesEncode(t *testing.T) {
 			t.Errorf("%.100s was taken", text)
 		}
 	}
+}
+
+// Whatever cutSignal accepts, Decode must accept with the same meaning, and the receiver must get that payload.
+func FuzzRelayedSignal(f *testing.F) {
+	for _, payload := range []string{"a", "ab", "abc", "\xfb\xef\xff"} {
+		f.Add(Message{Type: TypeSignal, To: peer(2, 1).ID, Payload: []byte(payload)}.Encode())
+	}
+	from := peer(1, 1)
+	f.Fuzz(func(t *testing.T, sent []byte) {
+		to, payload, ok := cutSignal(sent)
+		m, err := Decode(sent)
+		if !ok {
+			if err == nil && m.Type == TypeSignal && m.Peer == nil {
+				if _, _, ok := cutSignal(Message{Type: m.Type, To: m.To, Payload: m.Payload}.Encode()); !ok {
+					t.Fatal("the encoding of this signal does not take the fast path")
+				}
+			}
+			return
+		}
+		must.Succeed(t, err)
+		if want := (Message{Type: TypeSignal, To: to, Payload: m.Payload}); !reflect.DeepEqual(m, want) {
+			t.Fatalf("Decode returns %+v, want %+v", m, want)
+		}
+		received, err := Decode(appendSignal(nil, &from, payload))
+		must.Succeed(t, err)
+		if want := (Message{Type: TypeSignal, Peer: &from, Payload: m.Payload}); !reflect.DeepEqual(received, want) {
+			t.Fatalf("the receiver gets %+v, want %+v", received, want)
+		}
+	})
+}
+
+// BenchmarkRelayedSignal compares the fast path with encoding/json, for a payload of the size of an offer.
+func BenchmarkRelayedSignal(b *testing.B) {
+	from := peer(1, 1)
+	sent := Message{Type: TypeSignal, To: peer(2, 1).ID, Payload: make([]byte, 700)}.Encode()
+	b.Run("own", func(b *testing.B) {
+		for b.Loop() {
+			_, payload, _ := cutSignal(sent)
+			appendSignal(make([]byte, 0, len(payload)+maxEnvelope), &from, payload)
+		}
+	})
+	b.Run("json", func(b *testing.B) {
+		for b.Loop() {
+			m, _ := Decode(sent)
+			Message{Type: TypeSignal, Peer: &from, Payload: m.Payload}.Encode()
+		}
+	})
 }

@@ -1,0 +1,187 @@
+//go:build !js
+
+package signaling
+
+import (
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/gorilla/websocket"
+
+	"tabraft/raft/testkit/must"
+)
+
+// frame returns a client's frame with a payload of at most 125 bytes. Its mask is zero, so the payload is readable.
+func frame(first byte, payload string) string {
+	return string([]byte{first, 0x80 | byte(len(payload)), 0, 0, 0, 0}) + payload
+}
+
+// badFrames break RFC 6455.
+var badFrames = map[string]string{
+	"no mask":                      "\x81\x02{}",
+	"compressed":                   frame(0xc1, ""),
+	"an unknown opcode":            frame(0x83, ""),
+	"the close code 1006":          frame(0x88, "\x03\xee"),
+	"a reason that is not UTF-8":   frame(0x88, "\x03\xe8\xc3"),
+	"a fragmented ping":            frame(0x09, ""),
+	"a fragment without a message": frame(0x80, "{}"),
+	"a message inside another":     frame(0x01, "{") + frame(0x81, "{}"),
+}
+
+func TestBadFrameEndsOnlyItsConnection(t *testing.T) {
+	for name, bad := range badFrames {
+		t.Run(name, func(t *testing.T) {
+			s, web := start(t, Config{})
+			watcher := join(t, web, tokenA, peer(1, 1))
+			c := join(t, web, tokenA, peer(2, 1), watcher.peer)
+			watcher.expectPeer(TypeJoined, c.peer)
+			_, err := io.WriteString(c.ws.NetConn(), bad)
+			must.Succeed(t, err)
+			if _, _, err := c.ws.ReadMessage(); !websocket.IsCloseError(err, websocket.CloseProtocolError) {
+				t.Errorf("the connection ended with %v, want the close code 1002", err)
+			}
+			c.ws.Close()
+			watcher.expectPeer(TypeLeft, c.peer)
+			must.Eventually(t, "a counted refusal", func() bool { return s.Counts().Refusals[CodeBadMessage] == 1 })
+		})
+	}
+}
+
+func TestClosedConnectionIsNoRefusal(t *testing.T) {
+	s, web := start(t, Config{})
+	for i, last := range []string{"", frame(0x88, "\x03\xe9"), frame(0x01, "{"), "\x81"} {
+		c := join(t, web, tokenA, peer(1, 1))
+		_, err := io.WriteString(c.ws.NetConn(), last)
+		must.Succeed(t, err)
+		c.ws.NetConn().(*net.TCPConn).SetLinger(i%2 - 1) // every second connection ends with a reset
+		c.ws.Close()
+		must.Eventually(t, "the end of the connection", func() bool { return s.Health().Connections == 0 })
+	}
+	if refusals := s.Counts().Refusals; len(refusals) > 0 {
+		t.Errorf("refusals: %v", refusals)
+	}
+}
+
+// unwrapOnly is a middleware's ResponseWriter that does not implement http.Hijacker.
+type unwrapOnly struct{ http.ResponseWriter }
+
+func (w unwrapOnly) Unwrap() http.ResponseWriter { return w.ResponseWriter }
+
+func TestServerWorksBehindMiddleware(t *testing.T) {
+	s, _ := start(t, Config{})
+	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		s.ServeHTTP(unwrapOnly{w}, r)
+	}))
+	defer web.Close()
+	join(t, web, tokenA, peer(1, 1))
+}
+
+// A sender must not be able to multiply its bytes by opening many pages under the receiver's ID.
+func TestReceiversShareOneCopyOfASignal(t *testing.T) {
+	s, _ := start(t, Config{})
+	enter := func(p Peer) *conn {
+		c := &conn{srv: s, writing: true} // writing is set so that no writer empties the queue
+		if refusal := s.join(c, connInfo{Room: tokenA, Peer: p, Socket: newSocketID()}); refusal != nil {
+			t.Fatal(refusal)
+		}
+		return c
+	}
+	sender, first, second := enter(peer(1, 1)), enter(peer(2, 1)), enter(peer(2, 2))
+	if refusal := s.relay(sender, peer(2, 1).ID, []byte("AAAA")); refusal != nil {
+		t.Fatal(refusal)
+	}
+	lastQueued := func(c *conn) *byte { return &c.queue[len(c.queue)-1].data[0] }
+	if lastQueued(first) != lastQueued(second) {
+		t.Error("each receiver has its own copy")
+	}
+}
+
+// pipeListener accepts connections in memory, so that a server can run in virtual time.
+type pipeListener struct {
+	conns chan net.Conn
+	once  sync.Once
+}
+
+func (l *pipeListener) Accept() (net.Conn, error) {
+	if c, ok := <-l.conns; ok {
+		return c, nil
+	}
+	return nil, net.ErrClosed
+}
+
+func (l *pipeListener) Close() error {
+	l.once.Do(func() { close(l.conns) })
+	return nil
+}
+
+func (l *pipeListener) Addr() net.Addr { return &net.TCPAddr{} }
+
+// joinInMemory starts a server, and returns the socket of a client that has joined a room.
+func joinInMemory(t *testing.T) (*Server, net.Conn) {
+	s, err := New(Config{})
+	must.Succeed(t, err)
+	listener := &pipeListener{conns: make(chan net.Conn, 1)}
+	go http.Serve(listener, s)
+	ours, theirs := net.Pipe()
+	listener.conns <- theirs
+	t.Cleanup(func() {
+		ours.Close()
+		listener.Close()
+		s.Shutdown(t.Context())
+	})
+	upgrade(t, ours, tokenA, peer(1, 1)).expect(TypeWelcome)
+	ours.SetDeadline(time.Time{})
+	return s, ours
+}
+
+// upgrade opens a WebSocket over a connection, and sends a hello.
+func upgrade(t *testing.T, sock net.Conn, token string, p Peer) *client {
+	t.Helper()
+	dialer := websocket.Dialer{
+		NetDial:      func(string, string) (net.Conn, error) { return sock, nil },
+		Subprotocols: []string{Hello(token, p)},
+	}
+	ws, _, err := dialer.Dial("ws://localhost"+Path, nil)
+	must.Succeed(t, err)
+	ws.SetReadDeadline(time.Now().Add(waitTimeout))
+	return &client{t: t, ws: ws, peer: p}
+}
+
+func TestUnfinishedMessageMeetsADeadline(t *testing.T) {
+	const limit = PongWait + PingInterval/10 + CloseGrace
+	for name, c := range map[string]struct {
+		first, repeated string
+		reads           bool
+	}{
+		"empty fragments":         {frame(0x01, ""), frame(0x00, ""), true},
+		"fragments between pings": {frame(0x01, "{"), frame(0x89, "") + frame(0x00, " "), true},
+		"a trickling frame":       {"\x81\xfe\xff\xff\x00\x00\x00\x00", " ", true},
+		"nothing is read":         {frame(0x01, ""), frame(0x00, ""), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s, sock := joinInMemory(t)
+				if c.reads {
+					go io.Copy(io.Discard, sock)
+				}
+				began := time.Now()
+				_, err := io.WriteString(sock, c.first)
+				for err == nil && time.Since(began) <= limit {
+					time.Sleep(100 * time.Millisecond)
+					_, err = io.WriteString(sock, c.repeated)
+				}
+				synctest.Wait()
+				if h := s.Health(); !errors.Is(err, io.ErrClosedPipe) || h.Connections != 0 {
+					t.Errorf("after %v, the client got %v, and the server has %+v", time.Since(began), err, h)
+				}
+			})
+		})
+	}
+}
