@@ -20,7 +20,7 @@ import (
 )
 
 // This file implements Connection for native processes; pion_js.go implements it for browsers. Apart from these two,
-// only stun_native.go depends on pion/webrtc v3.
+// only stun_native.go and turn_native.go depend on pion/webrtc v3.
 
 const (
 	// dtlsRetransmission is the DTLS retransmission interval. The first message often arrives before its receiver is
@@ -57,19 +57,19 @@ func newConnection(servers []signaling.ICEServer, loopback bool, r Callbacks) (C
 	// Accept a peer-reflexive candidate immediately. By default, pion would wait a second for a better candidate.
 	s.SetPrflxAcceptanceMinWait(0)
 	s.SetNetworkTypes([]webrtc.NetworkType{webrtc.NetworkTypeUDP4, webrtc.NetworkTypeUDP6})
-	// Browsers hide their addresses behind mDNS names. Resolve such names, but publish none.
-	s.SetICEMulticastDNSMode(ice.MulticastDNSModeQueryOnly)
+	// Browsers hide their addresses behind mDNS names, which a peer does not resolve. It learns a browser's address from
+	// the browser's first connectivity check instead, as a peer-reflexive candidate.
+	s.SetICEMulticastDNSMode(ice.MulticastDNSModeDisabled)
 	if loopback {
 		s.SetIncludeLoopbackCandidate(true)
 		s.SetIPFilter(net.IP.IsLoopback)
-		s.SetICEMulticastDNSMode(ice.MulticastDNSModeDisabled)
 	}
-	var cfg webrtc.Configuration
-	for _, one := range servers {
-		cfg.ICEServers = append(cfg.ICEServers,
-			webrtc.ICEServer{URLs: one.URLs, Username: one.Username, Credential: one.Credential})
+	checked, dialer, err := checkICEServers(servers)
+	if err != nil {
+		return nil, err
 	}
-	pc, err := webrtc.NewAPI(webrtc.WithSettingEngine(s)).NewPeerConnection(cfg)
+	s.SetICEProxyDialer(dialer)
+	pc, err := webrtc.NewAPI(webrtc.WithSettingEngine(s)).NewPeerConnection(webrtc.Configuration{ICEServers: checked})
 	if err != nil {
 		return nil, err
 	}

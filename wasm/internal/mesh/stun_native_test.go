@@ -80,8 +80,9 @@ func answerSTUN(t *testing.T, answers func(asked *stun.Message) []*stun.Message)
 // gather creates a connection that gathers ICE candidates.
 func gather(t *testing.T, server signaling.ICEServer, found func(candidate string)) {
 	t.Helper()
-	c, err := newConnection([]signaling.ICEServer{server}, true, Callbacks{
-		Candidate: found, Opened: func() {}, Received: func([]byte) {}, State: func(string) {}, Ended: func() {}})
+	callbacks := ignoreEvents
+	callbacks.Candidate = found
+	c, err := newConnection([]signaling.ICEServer{server}, true, callbacks)
 	if err != nil {
 		t.Fatal(err)
 	}
