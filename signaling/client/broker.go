@@ -71,7 +71,7 @@ type brokerSocket struct {
 }
 
 // dialBroker connects to a broker and subscribes to the room's topics.
-func dialBroker(ctx context.Context, address string, room Room, self signaling.Peer) (socket, error) {
+func dialBroker(ctx context.Context, dial dialFunc, address string, room Room, self signaling.Peer) (socket, error) {
 	u, err := url.Parse(strings.TrimPrefix(address, BrokerPrefix))
 	if err != nil {
 		return nil, fmt.Errorf("signaling: the address of the broker: %w", err)

@@ -190,7 +190,7 @@ func TestBrokerRefuses(t *testing.T) {
 			b := newBroker(t)
 			change(b)
 			self := signaling.Peer{ID: "0000000000000001", Incarnation: "0000000000000001", Kind: signaling.KindTab}
-			s, err := dialBroker(context.Background(), fmt.Sprintf(b.address, b.password), RandomRoom(), self)
+			s, err := dialBroker(context.Background(), dial, fmt.Sprintf(b.address, b.password), RandomRoom(), self)
 			if err == nil {
 				if _, more := <-s.messages(); more {
 					t.Fatal("the room is open")

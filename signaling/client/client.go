@@ -78,7 +78,7 @@ type Config struct {
 type Client struct {
 	cfg     Config
 	log     Logger
-	dial    func(ctx context.Context, url, hello string) (socket, error)
+	dial    dialFunc
 	backoff backoff
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -110,13 +110,12 @@ func Start(cfg Config) *Client {
 		return start(cfg, dial, rand.Float64)
 	}
 	broker := func(ctx context.Context, url, _ string) (socket, error) {
-		return dialBroker(ctx, url, cfg.Room, cfg.Peer)
+		return dialBroker(ctx, dial, url, cfg.Room, cfg.Peer)
 	}
 	return start(cfg, broker, rand.Float64)
 }
 
-func start(cfg Config, dial func(ctx context.Context, url, hello string) (socket, error),
-	random func() float64) *Client {
+func start(cfg Config, dial dialFunc, random func() float64) *Client {
 	if cfg.ICE == nil {
 		cfg.ICE = func([]signaling.ICEServer) {}
 	}

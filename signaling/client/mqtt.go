@@ -61,6 +61,8 @@ func cutPacket(b []byte) (first byte, body, rest []byte, err error) {
 	}
 	size, n := binary.Uvarint(b[1:min(len(b), 5)])
 	switch {
+	case b[0] == 0:
+		return 0, nil, nil, fmt.Errorf("%w: a packet of the reserved type 0", ErrProtocol)
 	case n < 0 || n == 0 && len(b) >= 5 || size > maxPacket:
 		return 0, nil, nil, fmt.Errorf("%w: a packet that is too long", ErrProtocol)
 	case n == 0 || len(b)-1-n < int(size):

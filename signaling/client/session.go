@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -28,6 +29,9 @@ type socket interface {
 	// close ends the socket. It may be called from any goroutine and more than once.
 	close()
 }
+
+// dialFunc opens a socket. The subprotocol is either a hello (see signaling.Hello) or mqttProtocol.
+type dialFunc func(ctx context.Context, url, protocol string) (socket, error)
 
 // closeError is a WebSocket close frame from the server.
 type closeError struct {
