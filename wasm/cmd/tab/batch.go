@@ -40,7 +40,7 @@ func (b batch) appendTo(text []byte) []byte {
 	if answers == nil {
 		return appendJSON(text, b)
 	}
-	if b.Events == nil && b.State == nil && b.Map == nil {
+	if b.Events == nil && b.State == nil && b.Log == nil && b.Map == nil {
 		text = append(text, '{')
 	} else {
 		text = appendJSON(text, b)
@@ -53,8 +53,14 @@ func (b batch) appendTo(text []byte) []byte {
 	return append(text[:len(text)-1], "]}"...)
 }
 
+// isOfWrite reports whether an answer consists of an ID, an index and a term.
+func (a *answer) isOfWrite() bool {
+	hasEntry := a.Index != 0 && a.Term != 0
+	return hasEntry && a.Value == nil && a.Returned == nil && !a.More && a.Failure == nil
+}
+
 func (a *answer) appendTo(text []byte) []byte {
-	if a.Value != nil || a.Index == 0 || a.Returned != nil || a.Failure != nil {
+	if !a.isOfWrite() {
 		return appendJSON(text, a)
 	}
 	text = strconv.AppendUint(append(text, `{"id":`...), a.ID, 10)
