@@ -14,7 +14,7 @@ import (
 // One number would not do, because a short batch would look free, and a slow disk like costly commands.
 //
 //   - each comes from pairs of nearby batches of very different sizes, because a slower disk delays both alike. Under a
-//     backlog, small and large batches alternate, so that there are such pairs. Calm periods have none, and keep it.
+//     backlog, small and large batches alternate, so that there are such pairs. Calm periods show no new cost.
 //   - overhead is what remains of the latest calls, so the model always fits the current load. In memory, every call
 //     has one command, and overhead is the whole cost.
 
@@ -30,6 +30,8 @@ const (
 	// each covers keptPairs pairs of batches. The two of a pair are at most pairDistance calls apart.
 	keptPairs    = 16
 	pairDistance = 12
+	// leastBacklog is the size from which a batch counts as a backlog, even if it is not full.
+	leastBacklog = 16
 
 	// The commands of a small batch take batchTime, or overheadFactor times the overhead if that is more. A large batch
 	// has largeFactor times as many. Larger ones would gain little, and reads and results wait for a batch's end.
@@ -95,7 +97,8 @@ func (c *applyCost) note(call applyCall) {
 }
 
 // notePair compares a batch with the latest one that was much smaller, so that a pause inflates at most one pair. A
-// difference that is not clear is taken for jitter, unless the model has expected a clear one.
+// difference counts if it is clear and comes from a backlog, or if the model has expected a clear one. Otherwise it is
+// taken for jitter: in a calm period, one slow flush of a few commands would make a burst of thousands look costly.
 func (c *applyCost) notePair(large applyCall) {
 	for age := range min(c.calls, pairDistance) {
 		small := c.latest(age)
@@ -104,7 +107,9 @@ func (c *applyCost) notePair(large applyCall) {
 			continue
 		}
 		m := c.estimate()
-		if isClearlyLonger(large.took, small.took) || isClearlyLonger(m.of(large.commands), m.of(small.commands)) {
+		isBacklog := large.commands >= min(c.batchLimit(), leastBacklog)
+		isExpected := isClearlyLonger(m.of(large.commands), m.of(small.commands))
+		if isExpected || isBacklog && isClearlyLonger(large.took, small.took) {
 			difference := applyCall{large.commands - small.commands, max(0, large.took-small.took)}
 			c.pairs = append(c.pairs[max(0, len(c.pairs)+1-keptPairs):], difference)
 		}

@@ -74,6 +74,7 @@ func (p loadPhase) String() string {
 
 type loadScenario struct {
 	jitter float64 // the share by which a call may be shorter or longer
+	sigma  float64 // if set, the duration of a call is log-normal with this spread, as a real disk's flush is
 	// If isUneven, one command in twenty has nine tenths of the cost of all.
 	isUneven bool
 	phases   []loadPhase
@@ -115,6 +116,19 @@ func drawScenario(seed uint64) loadScenario {
 		s.phases = append(s.phases, r.phase(now, max(deadline, 6*now.batch(1))))
 	}
 	return s
+}
+
+// drawIdleDatabase returns a database with an uneven flush and cheap commands, and a burst that fits after a light load.
+func drawIdleDatabase(seed uint64) loadScenario {
+	r := loadDrawer{rand.New(rand.NewPCG(seed, 1))}
+	database := speed{onDisk: true, overhead: time.Duration(r.between(3, 20) * float64(time.Millisecond))}
+	database.each = r.upTo(20 * time.Microsecond)
+	light := loadPhase{kind: lightLoad, speed: database, servers: []int{r.IntN(3)}, deadline: 2 * time.Second,
+		duration: 4 * time.Second, rate: r.between(100, 200)}
+	burst := light
+	burst.kind, burst.duration = burstLoad, time.Millisecond
+	burst.rate = r.between(1000, 3000) / burst.duration.Seconds()
+	return loadScenario{sigma: r.between(0.3, 0.6), phases: []loadPhase{light, burst}}
 }
 
 // changed returns another speed. The disk's flush may become anything, and commands up to three times as costly.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -23,7 +24,7 @@ import (
 type loadBounds struct {
 	goodput float64 // under lasting overload, the least share of the capacity that succeeds
 	late    float64 // under lasting overload, the largest share of the accepted commands that time out
-	refused float64 // the largest share of a light load that is refused
+	refused float64 // the largest share that is refused of a light load, or of a burst that fits
 }
 
 // Nearly all scenarios keep usualBounds, but no rule of admission can promise them. With jitter of 30 %, a few calls in
@@ -35,7 +36,7 @@ var (
 )
 
 const (
-	// unusualShare of the scenarios may miss usualBounds.
+	// unusualShare of the judged scenarios may miss usualBounds.
 	unusualShare = 0.04
 	// A light load is served in full one deadline plus recoveryTime after a burst, an overload or a slow period.
 	recoveryTime = 5 * time.Second
@@ -57,18 +58,26 @@ func TestRandomLoads(t *testing.T) {
 	worst, first := noResults(), tier.Seed(t)*10_000
 	t.Cleanup(func() {
 		t.Log(worst)
-		if float64(worst.unusual) > 1+unusualShare*float64(count) {
-			t.Errorf("too many of %d scenarios miss %+v", count, usualBounds)
+		if float64(worst.unusual) > 1+unusualShare*float64(worst.judged) {
+			t.Errorf("too many scenarios miss %+v", usualBounds)
+		}
+		if worst.exempt > 1+worst.judged/4 {
+			t.Error("too many scenarios are exempt")
 		}
 	})
-	for seed := first; seed < first+count; seed++ {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+	run := func(name string, scenario loadScenario, seed uint64) {
+		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			withWorkers(t, func(t *testing.T, c *workerCluster) {
-				scenario := drawScenario(seed)
 				worst.add(checkLoad(t, scenario, runLoad(c, scenario, seed)))
 			})
 		})
+	}
+	for seed := first; seed < first+count; seed++ {
+		run(fmt.Sprint(seed), drawScenario(seed), seed)
+		if seed%2 == 0 {
+			run(fmt.Sprint("idle-", seed), drawIdleDatabase(seed), seed)
+		}
 	}
 }
 
@@ -97,6 +106,7 @@ func TestOverloadWithRareCostlyCommands(t *testing.T) {
 type drawnMachine struct {
 	speed  *atomic.Pointer[speed]
 	jitter float64
+	sigma  float64
 	random *rand.Rand
 	pause  atomic.Int64 // added to the next call
 }
@@ -110,6 +120,9 @@ func (m *drawnMachine) work(commands ...Command) {
 		cost += cmp.Or(drawnCosts[string(c.Data)], 1)
 	}
 	usual := float64(m.speed.Load().batch(cost))
+	if m.sigma > 0 {
+		usual *= math.Exp(m.sigma * m.random.NormFloat64())
+	}
 	time.Sleep(time.Duration(usual*(1+m.jitter*(2*m.random.Float64()-1))) + time.Duration(m.pause.Swap(0)))
 }
 
@@ -140,7 +153,8 @@ func runLoad(c *workerCluster, s loadScenario, seed uint64) (attempts [][]*attem
 	now.Store(&s.phases[0].speed)
 	var machines []*drawnMachine
 	c.launch = func(cfg Config) (*Node, error) {
-		m := &drawnMachine{speed: &now, jitter: s.jitter, random: rand.New(rand.NewPCG(seed, uint64(cfg.ID)))}
+		random := rand.New(rand.NewPCG(seed, uint64(cfg.ID)))
+		m := &drawnMachine{speed: &now, jitter: s.jitter, sigma: s.sigma, random: random}
 		machines, cfg.Machine = append(machines, m), m
 		if now.Load().onDisk {
 			cfg.Machine = drawnDatabase{m}
@@ -184,7 +198,8 @@ type loadResults struct {
 	mu sync.Mutex
 	loadBounds
 	recovery time.Duration // beyond one deadline
-	unusual  int           // the number of scenarios that miss usualBounds
+	// These count scenarios: those that miss usualBounds, all that were judged, and the others.
+	unusual, judged, exempt int
 }
 
 func noResults() *loadResults { return &loadResults{loadBounds: loadBounds{goodput: 1}} }
@@ -193,7 +208,8 @@ func (r *loadResults) add(other *loadResults) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.goodput, r.late, r.refused = min(r.goodput, other.goodput), max(r.late, other.late), max(r.refused, other.refused)
-	r.recovery, r.unusual = max(r.recovery, other.recovery), r.unusual+other.unusual
+	r.recovery = max(r.recovery, other.recovery)
+	r.unusual, r.judged, r.exempt = r.unusual+other.unusual, r.judged+other.judged, r.exempt+other.exempt
 }
 
 func (r *loadResults) keeps(b loadBounds) bool {
@@ -201,9 +217,9 @@ func (r *loadResults) keeps(b loadBounds) bool {
 }
 
 func (r *loadResults) String() string {
-	return fmt.Sprintf("under overload, %.0f %% of the capacity succeed and %.1f %% time out; %.1f %% of a light load "+
-		"fail; service is back after a deadline plus %v; %d scenarios are unusual",
-		100*r.goodput, 100*r.late, 100*r.refused, r.recovery.Round(time.Millisecond), r.unusual)
+	return fmt.Sprintf("under overload, %.0f %% of the capacity succeed and %.1f %% time out; %.1f %% of a load that fits "+
+		"fail; service is back after a deadline plus %v; %d of %d judged scenarios are unusual, and %d others are exempt",
+		100*r.goodput, 100*r.late, 100*r.refused, r.recovery.Round(time.Millisecond), r.unusual, r.judged, r.exempt)
 }
 
 // period is a time in which commands start.
@@ -214,17 +230,30 @@ func (p period) has(at time.Duration) bool { return p.from <= at && at < p.to }
 func checkLoad(t *testing.T, s loadScenario, attempts [][]*attempt) *loadResults {
 	results := noResults()
 	unknown, recoveries := s.exemptions(slices.Concat(attempts...))
+	isJudged := map[loadKind]bool{}
 	for i, p := range s.phases {
 		known := slices.DeleteFunc(slices.Clone(attempts[i]), func(a *attempt) bool {
 			// A pause or a change of speed also delays the commands that are in flight when it begins.
 			return slices.ContainsFunc(unknown, func(u period) bool { return u.from < a.at+p.deadline && a.at < u.to })
 		})
-		switch p.kind {
-		case overLoad:
+		switch {
+		case p.kind == overLoad && p.isLasting(known):
 			results.add(overloadResults(p, known))
-		case lightLoad:
+		case p.kind == lightLoad && len(known) > 0:
 			results.add(lightLoadResults(known, recoveries))
+		case p.kind == burstLoad && s.burstFits(i):
+			results.add(lightLoadResults(attempts[i], nil))
+		default:
+			continue
 		}
+		isJudged[p.kind] = true
+	}
+	// A scenario must not count as met because of its light load, if all its overload is exempt.
+	hasOverload := slices.ContainsFunc(s.phases, func(p loadPhase) bool { return p.kind == overLoad })
+	if len(isJudged) == 0 || hasOverload && !isJudged[overLoad] {
+		results.exempt = 1
+	} else {
+		results.judged = 1
 	}
 	if !results.keeps(usualBounds) {
 		results.unusual = 1
@@ -280,11 +309,21 @@ func (p loadPhase) timeForAccepted(attempts []*attempt, in period) time.Duration
 	return time.Duration(accepted / (usualBounds.goodput * p.capacity(p.deadline)) * float64(time.Second))
 }
 
+// isLasting reports whether enough of an overload is left to judge it.
+func (p loadPhase) isLasting(known []*attempt) bool {
+	return float64(len(known)) >= 0.4*p.rate*p.duration.Seconds()
+}
+
+// burstFits reports whether a burst needs under a quarter of its deadline, and meets idle servers that know their speed.
+func (s loadScenario) burstFits(i int) bool {
+	before, burst := s.phases[max(0, i-1)], s.phases[i]
+	isIdle := before.kind == lightLoad && before.speed == burst.speed && before.pause+burst.pause == 0
+	needs := burst.rate * burst.duration.Seconds() / burst.capacity(burst.deadline)
+	return isIdle && needs < burst.deadline.Seconds()/4
+}
+
 func overloadResults(p loadPhase, known []*attempt) *loadResults {
 	r := noResults()
-	if float64(len(known)) < 0.4*p.rate*p.duration.Seconds() {
-		return r // too little of the overload is left to call it lasting
-	}
 	var succeeded, late float64
 	for _, a := range known {
 		if a.late {
