@@ -79,6 +79,8 @@ install-test-deps: ## install the browsers and tools that all tiers need, on Deb
 sim: ## simulate the core under random faults, on all cores; SEEDS=2000 STEPS=20000 FIRST=1
 	@$(GO) run ./signaling/cmd/tabraft sim -o build \
 		-seeds $(or $(SEEDS),2000) -steps $(or $(STEPS),20000) -first $(or $(FIRST),1)
+fuzz: ## run each fuzz target for FUZZTIME=45s; RUN and PKG select targets
+	$(DEV)
 model: ## explore every state of small clusters; takes minutes and 3 GB; RUN=name selects models
 	$(DEV)
 mutate: ## remove the checks that protect data one at a time, and see whether a test fails; RUN=pattern selects mutants

@@ -26,6 +26,7 @@ jobs:
           - { name: server-guards, command: make test-nightly GROUP=server-guards }
           - { name: repeat, command: make test-nightly GROUP=repeat }
           - { name: race-and-js, command: make test-nightly GROUP=race-and-js }
+          - { name: fuzz, command: make test-nightly GROUP=fuzz }
           - { name: mutants, command: make test-nightly GROUP=mutants }
           - { name: gaps, command: make test-nightly GROUP=gaps }
           - { name: lab, command: make test-nightly GROUP=lab }
@@ -50,4 +51,5 @@ jobs:
           path: |
             www/e2e/traces
             build/*.trace
+            **/testdata/fuzz
           if-no-files-found: ignore

@@ -19,6 +19,7 @@
 //	tiers.go      what each tier runs and needs
 //	nightly.go    the nightly tier's groups
 //	long_runs.go  benchmarks, soak tests and mutation tests
+//	fuzz.go       runs the fuzz targets as fuzzers
 //	gotest.go     runs go test and prints its results
 //	lint.go       the linters
 //
@@ -69,6 +70,7 @@ var targets = map[string]func(*shell) error{
 	"test-nightly": tierTarget("nightly", testNightly),
 	"test-deploy":  tierTarget("deploy", testDeploy),
 	"lab-broken":   tierTarget("mutants", testMutants),
+	"fuzz":         tierTarget("fuzz", fuzz),
 	"model":        tierTarget("model", testModels),
 	"soak":         tierTarget("soak", soak),
 
@@ -78,7 +80,8 @@ var targets = map[string]func(*shell) error{
 }
 
 var settings = strings.Fields(
-	"ADDR BASE DIR GOARCH GOOS GROUP MINUTES MODULE PACK PKG PLATFORMS RAFT ROUNDS RUN SEED SIGNAL TAG UPDATE VERBOSE")
+	"ADDR BASE DIR FUZZTIME GOARCH GOOS GROUP MINUTES MODULE PACK PKG PLATFORMS RAFT ROUNDS RUN SEED SIGNAL TAG " +
+		"UPDATE VERBOSE")
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)

@@ -30,6 +30,7 @@ var groups = []group{
 	{"repeat", func(t test) bool { return t.tier == "fast" && slices.Contains(clusterPackages, path.Dir(t.file)) },
 		runRepeatedly},
 	{"race-and-js", isRepeatedInOtherBuilds, runInOtherBuilds},
+	{"fuzz", isFuzzTarget, fuzzEach},
 	{"mutants", func(t test) bool { return t.tier == "nightly" && isOfMutants(t) }, runUncached},
 	{"gaps", isOfGapSearch, runUncached},
 	{"lab", func(t test) bool {
@@ -195,6 +196,9 @@ func (r *testRun) repeat(failure string) string {
 	folder, ok := strings.CutPrefix(pkg, "tabraft/")
 	if !ok {
 		return ""
+	}
+	if strings.HasPrefix(name, "Fuzz") { // the failing input is now a seed
+		return fmt.Sprintf("make fuzz PKG=./%s RUN=%s", folder, strings.TrimSuffix(name, " -race"))
 	}
 	pattern := "."
 	if name != "" {

@@ -23,7 +23,7 @@ func TestEveryNightlyTestIsInOneGroupOfTheWorkflow(t *testing.T) {
 			t.Errorf("%s of %s is in %d groups", x.name, x.file, len(in))
 		}
 	}
-	for _, name := range slices.Concat(clusterPackages, longLabTests, browserBenchmarks) {
+	for _, name := range slices.Concat(clusterPackages, longLabTests, browserBenchmarks, racedFuzzTargets) {
 		if !slices.ContainsFunc(tests, func(x test) bool { return x.name == name || path.Dir(x.file) == name }) {
 			t.Errorf("there is no %s", name)
 		}
@@ -56,6 +56,7 @@ func TestNightlyFailureComesWithItsCommand(t *testing.T) {
 	for failure, want := range map[string]string{
 		"tabraft/www/e2e TestChurn":  `make test-nightly PKG=./www/e2e RUN='^TestChurn\b' SEED=7`,
 		"tabraft/raft/node":          `make test-nightly PKG=./raft/node RUN=. SEED=7`,
+		"tabraft/raft FuzzA -race":   `make fuzz PKG=./raft RUN=FuzzA`,
 		"the browser tests: no such": "",
 	} {
 		if got := (&testRun{seed: "7"}).repeat(failure); got != want {

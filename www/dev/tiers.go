@@ -197,21 +197,27 @@ func (r *testRun) testsToRepeat(packages []string, tiers ...string) []test {
 }
 
 func testRace(r *testRun) error {
-	compiler, err := r.output("go", "env", "CC")
-	if err != nil {
-		return err
-	}
-	if compiler, _, _ = strings.Cut(compiler, " "); !isInstalled(compiler) {
-		return r.skipMissing("the race detector", "it needs a C compiler")
-	}
-	if err := r.build(pionWithoutRace); err != nil {
-		return err
-	}
-	sh, err := r.with("CGO_ENABLED=1").inWorkspace("build/race.work", "replace "+pion+" => ./webrtc\n")
-	if err != nil {
+	sh, err := r.withRaceDetector()
+	if sh == nil {
 		return err
 	}
 	return r.goTest(sh, r.testsToRepeat(racePackages, "fast", "long", "lab"), "-race", "-short")
+}
+
+// withRaceDetector returns a shell in which go test accepts -race. If a tool is missing, it records that and returns
+// nil.
+func (r *testRun) withRaceDetector() (*shell, error) {
+	compiler, err := r.output("go", "env", "CC")
+	if err != nil {
+		return nil, err
+	}
+	if compiler, _, _ = strings.Cut(compiler, " "); !isInstalled(compiler) {
+		return nil, r.skipMissing("the race detector", "it needs a C compiler")
+	}
+	if err := r.build(pionWithoutRace); err != nil {
+		return nil, err
+	}
+	return r.with("CGO_ENABLED=1").inWorkspace("build/race.work", "replace "+pion+" => ./webrtc\n")
 }
 
 const pion = "github.com/pion/webrtc/v3"
