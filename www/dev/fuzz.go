@@ -38,7 +38,11 @@ func fuzzEach(r *testRun, targets []test) error {
 	return r.ctx.Err()
 }
 
-var executions = regexp.MustCompile(`execs: (\d+)`)
+var (
+	executions = regexp.MustCompile(`execs: (\d+)`)
+	// go test sometimes reports the end of -fuzztime as a failure, without any failing input.
+	endOfTime = regexp.MustCompile(`--- FAIL: \w+ \(\S+\)\n +context deadline exceeded\nFAIL\n`)
+)
 
 // fuzzOne prints a target's number of executions, or its failure. go test saves a failing input in the package's
 // testdata/fuzz, where it is a seed of the fast tier.
@@ -48,12 +52,12 @@ func (r *testRun) fuzzOne(sh *shell, t test, duration time.Duration, flags ...st
 	}
 	name := strings.Join(append([]string{path.Join("tabraft", path.Dir(t.file)), t.name}, flags...), " ")
 	// By default, go test may spend a minute on shortening each input that reaches new code.
-	args := []string{"test", t.pkg(), "-vet=off", "-run=^$", "-fuzz=^" + t.name + "$", "-fuzzminimizetime=1s",
+	args := []string{"test", t.pkg(), "-vet=off", "-run=^$", "-fuzz=^" + t.name + "$", "-fuzzminimizetime=50x",
 		"-fuzztime=" + duration.String(), "-timeout=0"}
 	// The race detector reports only when a process exits, unless it is told to halt.
 	output, err := sh.in(t.module).with("GORACE=halt_on_error=1").output("go", append(args, flags...)...)
 	counts := executions.FindAllStringSubmatch(output, -1)
-	if err != nil || counts == nil {
+	if err != nil && !endOfTime.MatchString(output) || counts == nil {
 		r.say("%s\nFAIL\t%s", output, name)
 		r.failed = append(r.failed, name)
 		return
