@@ -52,7 +52,7 @@ clean: ## remove what was built
 ## Test. RUN=Name and PKG=./raft/node select tests, SEED=n sets the seed, VERBOSE=1 prints all output
 test: ## the fast tier: native tests, the pages' unit tests, and a smoke test in a browser
 	$(DEV)
-test-pages: ## only the pages' unit tests; RUN selects files
+test-pages: ## only the pages' types and unit tests; RUN selects the tests' files
 	$(DEV)
 test-long: ## native tests that take long or start real servers
 	$(DEV)

@@ -1,9 +1,7 @@
 package main
 
 import (
-	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -14,20 +12,15 @@ import (
 func TestFuzzingFindsAnInputThatNoSeedHas(t *testing.T) {
 	tier.Lab(t)
 	t.Chdir(t.TempDir())
+	t.Setenv("PKG", "")
+	t.Setenv("RUN", "")
 	t.Setenv("FUZZTIME", "10m") // a finding ends the run
 	must.Succeed(t, writeFile("go.mod", "module tabraft\n\ngo 1.26\n"))
 	must.Succeed(t, writeFile("raft/a_test.go", "package a\n\nimport \"testing\"\n\nfunc FuzzLong(f *testing.F) {\n"+
 		"\tf.Fuzz(func(t *testing.T, b []byte) { _ = [3]int{}[len(b)] })\n}\n"))
-	sh, err := newShell(t.Context())
-	must.Succeed(t, err)
-	var out strings.Builder
-	sh.out = &out
-	r := &testRun{shell: sh}
-	r.all, err = inventory(os.DirFS("."))
-	must.Succeed(t, err)
-	must.Succeed(t, fuzz(r))
+	out, err := runTarget(t, "fuzz")
 	saved, _ := filepath.Glob("raft/testdata/fuzz/FuzzLong/*")
-	if !slices.Equal(r.failed, []string{"tabraft/raft FuzzLong"}) || len(saved) != 1 {
-		t.Errorf("failed: %q, saved: %q\n%s", r.failed, saved, &out)
+	if err == nil || !strings.Contains(out, "failed: tabraft/raft FuzzLong") || len(saved) != 1 {
+		t.Errorf("%v, saved: %q\n%s", err, saved, out)
 	}
 }

@@ -93,12 +93,16 @@ func (r *testRun) noMatch(name string) error {
 func (r *testRun) selectTests(such func(test) bool) []test {
 	top, _, _ := strings.Cut(r.pattern, "/")
 	names, err := regexp.Compile(top)
-	folder := path.Clean(strings.TrimSuffix(r.folder, "..."))
 	return slices.DeleteFunc(slices.Clone(r.all), func(t test) bool {
-		inFolder := folder == "." || path.Dir(t.file) == folder ||
-			strings.HasSuffix(r.folder, "...") && strings.HasPrefix(t.file, folder+"/")
-		return err != nil || !inFolder || !names.MatchString(t.name) || !such(t)
+		return err != nil || !r.isInFolder(t.file) || !names.MatchString(t.name) || !such(t)
 	})
+}
+
+// isInFolder reports whether the setting PKG selects a file.
+func (r *testRun) isInFolder(file string) bool {
+	folder, withSubfolders := strings.CutSuffix(r.folder, "...")
+	folder = path.Clean(folder)
+	return folder == "." || path.Dir(file) == folder || withSubfolders && strings.HasPrefix(file, folder+"/")
 }
 
 // goTest runs tests, module by module. A failing test is counted in the summary, and does not cause an error.

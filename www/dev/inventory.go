@@ -41,17 +41,28 @@ func defaultTier(module string) string {
 var declaration = regexp.MustCompile(`(?m)^func ((?:Test|Example|Fuzz)\w*)\((?:\w+ \*testing\.[TF])?\) +\{` +
 	`(?:\s+tier\.(Lab|Long|Browser|Nightly|Manual)\()?`)
 
-// inventory returns all tests of a repository.
-func inventory(repository fs.FS) (tests []test, err error) {
-	err = fs.WalkDir(repository, ".", func(name string, entry fs.DirEntry, err error) error {
+// walkSources calls visit with the name of each source file of a repository. Like Go, it skips testdata, and folders
+// whose names begin with an underscore.
+func walkSources(repository fs.FS, visit func(name string) error) error {
+	return fs.WalkDir(repository, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
+		if !entry.IsDir() {
+			return visit(name)
+		}
 		top, _, _ := strings.Cut(name, "/")
-		source := name == "." || top == "raft" || top == "signaling" || top == "wasm" || top == "www"
-		if entry.IsDir() && (!source || entry.Name() == "testdata" || entry.Name() == "node_modules") {
+		isSource := name == "." || top == "raft" || top == "signaling" || top == "wasm" || top == "www"
+		if base := entry.Name(); !isSource || base == "testdata" || base == "node_modules" || base[0] == '_' {
 			return fs.SkipDir
 		}
+		return nil
+	})
+}
+
+// inventory returns all tests of a repository.
+func inventory(repository fs.FS) (tests []test, err error) {
+	err = walkSources(repository, func(name string) error {
 		if !strings.HasSuffix(name, "_test.go") {
 			return nil
 		}

@@ -17,6 +17,7 @@
 //	run.go        serves the first page while the rest is built; rebuilds pages on save
 //	inventory.go  finds the tests and the tiers that they declare
 //	tiers.go      what each tier runs and needs
+//	compile.go    compiles the files of a folder that its tests do not load
 //	nightly.go    the nightly tier's groups
 //	long_runs.go  benchmarks, soak tests and mutation tests
 //	fuzz.go       runs the fuzz targets as fuzzers

@@ -52,11 +52,16 @@ func (r *testRun) skipMissing(part, advice string) error {
 }
 
 func testFast(r *testRun) error {
+	if r.folder != "" && r.pattern == "" {
+		if err := r.compileFolder(); err != nil {
+			return err
+		}
+	}
 	if err := r.goTest(r.shell, r.selectTests(native("fast"))); err != nil {
 		return err
 	}
 	if r.folder == "" {
-		if err := testPages(r); err != nil {
+		if err := runPageTests(r); err != nil {
 			return err
 		}
 	}
@@ -68,8 +73,15 @@ func testLong(r *testRun) error { return r.goTest(r.shell, r.selectTests(native(
 // testLab bypasses Go's test cache, which does not track the sources that these tests compile.
 func testLab(r *testRun) error { return r.goTest(r.shell, r.selectTests(native("lab")), "-count=1") }
 
-// testPages runs the pages' unit tests in Node. RUN selects files.
 func testPages(r *testRun) error {
+	if err := r.checkPageTypes(); err != nil {
+		return err
+	}
+	return runPageTests(r)
+}
+
+// runPageTests runs the pages' unit tests in Node. RUN selects files.
+func runPageTests(r *testRun) error {
 	files, err := pageTests()
 	selected := regexp.MustCompile(r.pattern)
 	files = slices.DeleteFunc(files, func(name string) bool { return !selected.MatchString(name) })
