@@ -182,11 +182,17 @@ func TestManualShowsTheTickets(t *testing.T) {
 	}
 }
 
-// The directories and databases are those of f66aaab1, after all three servers were killed.
+// The directories and databases are those of released versions, after all three servers were killed.
 func TestReleasedTicketsResumeWithoutARebuild(t *testing.T) {
 	tier.Lab(t)
+	for _, release := range []string{"f66aaab1", "dc6af88b"} {
+		t.Run(release, func(t *testing.T) { resumeTickets(t, release) })
+	}
+}
+
+func resumeTickets(t *testing.T, release string) {
 	c := newTicketCluster(t)
-	unpack := exec.Command("tar", "-xzf", "testdata/f66aaab1/tickets.tar.gz", "-C", c.dir)
+	unpack := exec.Command("tar", "-xzf", "testdata/"+release+"/tickets.tar.gz", "-C", c.dir)
 	if out, err := unpack.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
