@@ -14,7 +14,7 @@ import (
 // The gate runs with a Makefile in which one target fails, and the target beside it would not end for an hour.
 func TestGateEndsAtItsFirstFailure(t *testing.T) {
 	tier.Long(t)
-	const later = "test-long test-lab test-browser"
+	const later = "test-long test-lab test-race test-browser"
 	gate := doctest.Read(t, ".ci/run")
 	t.Chdir(t.TempDir())
 	t.Setenv("MAKEFLAGS", "")
@@ -26,6 +26,7 @@ func TestGateEndsAtItsFirstFailure(t *testing.T) {
 		{"test", "lint", "", later},
 		{"test-long", "test-browser", "lint test", "test-lab"},
 		{"test-lab", "test-browser", "lint test test-long", ""},
+		{"test-race", "test-browser", "lint test test-long test-lab", ""},
 		{"test-browser", "test-long", "lint test", "test-lab"},
 	} {
 		must.Succeed(t, writeFile("Makefile", c.fails+":; @false\n"+c.hangs+":; @sleep 3600\n%:; @echo ran $@.\n"))

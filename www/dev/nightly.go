@@ -60,7 +60,8 @@ var (
 	}
 	// installations are the browser tests that build and install tabraft as its users do.
 	installations = []string{
-		"TestRelease", "TestWholeBuildInAnUnusualPlace", "TestPackageFromGitInOtherSetups", "TestPackageInOtherBundlers",
+		"TestRelease", "TestCommandsWorkInEachPlace", "TestWholeBuildInAnUnusualPlace", "TestPackageFromGit",
+		"TestPackageInOtherBundlers",
 	}
 	// browserBenchmarks are the browser tests that assert speed or cost, so they need an idle machine.
 	browserBenchmarks = []string{
@@ -101,7 +102,7 @@ func runRepeatedly(r *testRun, tests []test) error {
 	return r.goTest(r.shell, tests, "-count="+setting("ROUNDS", "12"))
 }
 
-// runInOtherBuilds runs the race and js tiers, which the gate leaves out. It keeps the fresh seed.
+// runInOtherBuilds runs the race and js tiers with the fresh seed. The gate runs only the race tier, with its own.
 func runInOtherBuilds(r *testRun, _ []test) error {
 	defer func() { r.nightly = true }()
 	r.nightly = false

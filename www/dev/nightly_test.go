@@ -23,7 +23,7 @@ func TestEveryNightlyTestIsInOneGroupOfTheWorkflow(t *testing.T) {
 			t.Errorf("%s of %s is in %d groups", x.name, x.file, len(in))
 		}
 	}
-	for _, name := range slices.Concat(clusterPackages, longLabTests, browserBenchmarks, racedFuzzTargets) {
+	for _, name := range slices.Concat(clusterPackages, longLabTests, browserBenchmarks, installations, racedFuzzTargets) {
 		if !slices.ContainsFunc(tests, func(x test) bool { return x.name == name || path.Dir(x.file) == name }) {
 			t.Errorf("there is no %s", name)
 		}

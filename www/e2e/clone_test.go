@@ -43,31 +43,45 @@ var clonePlaces = []clonePlace{
 	{name: "from a ZIP", folder: "Downloads/tabraft-main", zip: true},
 }
 
-// `make run` and `make test` work wherever the repository is.
+// unusualPlace has the traits of all clonePlaces.
+var unusualPlace = clonePlace{
+	folder: "go/src/Mes études/l'été (2)/tabraft-main", link: "go/src/link", zip: true,
+	files: map[string]string{"go/src/go.mod": otherModule, "go/src/go.work": otherWorkspace},
+}
+
 func TestCommandsOfTheREADME(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	lines := doctest.Lines(t)
+	unusualPlace.runAndTest(t, lines[0], lines[1])
+}
+
+// One trait of unusualPlace could hide a fault that another one causes.
+func TestCommandsWorkInEachPlace(t *testing.T) {
+	tier.Nightly(t)
+	t.Parallel()
 	for _, place := range clonePlaces {
-		t.Run(place.name, func(t *testing.T) {
-			command := place.create(t)
-			serveClone(t, command(lines[0]), "")
-			// One package is enough, because CI runs the whole tier. The second command is what npm's scripts run.
-			for _, line := range []string{lines[1], "node www/dev/start.mjs test"} {
-				out, err := command("PKG=./raft/input " + line).CombinedOutput()
-				if err != nil || !strings.Contains(string(out), "raft/input") {
-					t.Errorf("%s: %v\n%s", line, err, out)
-				}
-			}
-		})
+		t.Run(place.name, func(t *testing.T) { place.runAndTest(t, "make run", "make test") })
 	}
 }
 
-// All pages are built, and the whole fast tier passes, in a place that has the traits of all clonePlaces.
+// runAndTest runs the commands that serve and test a fresh clone.
+func (p clonePlace) runAndTest(t *testing.T, run, test string) {
+	command := p.create(t)
+	serveClone(t, command(run), "")
+	// One package is enough, because CI runs the whole tier. The second command is what npm's scripts run.
+	for _, line := range []string{test, "node www/dev/start.mjs test"} {
+		out, err := command("PKG=./raft/input " + line).CombinedOutput()
+		if err != nil || !strings.Contains(string(out), "raft/input") {
+			t.Errorf("%s: %v\n%s", line, err, out)
+		}
+	}
+}
+
+// All pages are built, and the whole fast tier passes.
 func TestWholeBuildInAnUnusualPlace(t *testing.T) {
 	tier.Nightly(t)
-	command := clonePlace{folder: "go/src/Mes études/l'été (2)/tabraft-main", link: "go/src/link", zip: true,
-		files: map[string]string{"go/src/go.mod": otherModule, "go/src/go.work": otherWorkspace}}.create(t)
+	command := unusualPlace.create(t)
 	serveClone(t, command("make run"), "all pages are ready")
 	if out, err := command("make test").CombinedOutput(); err != nil {
 		t.Errorf("make test: %v\n%s", err, out)

@@ -182,14 +182,6 @@ func installs(t *testing.T) (release, newest []string) {
 }
 
 func TestPackageFromGit(t *testing.T) {
-	tier.Browser(t)
-	host(t)
-	useManager(t, "npm11")
-	_, newest := installs(t)
-	installInProject(t, newest[0])
-}
-
-func TestPackageFromGitInOtherSetups(t *testing.T) {
 	tier.Nightly(t)
 	host(t)
 	_, newest := installs(t)
