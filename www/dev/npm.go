@@ -35,8 +35,8 @@ func (sh *shell) installLocked(folder string) error {
 	if !isInstalled("npm") {
 		return errors.New("this needs npm: install Node (https://nodejs.org)")
 	}
-	return sh.in(folder).run("npm", "ci", "--include=dev", "--prefer-offline", "--no-audit", "--no-fund",
-		"--loglevel=error")
+	// With --prefer-offline, npm would look for an updated package's version in its outdated cache, and fail.
+	return sh.in(folder).run("npm", "ci", "--include=dev", "--no-audit", "--no-fund", "--loglevel=error")
 }
 
 // linkPackage lets tests and examples in www import "tabraft". The manifest cannot declare this link, because npm would
