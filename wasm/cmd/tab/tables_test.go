@@ -3,9 +3,12 @@
 package main
 
 import (
+	"go/ast"
+	"go/types"
 	"regexp"
 	"slices"
 	"strings"
+	"testing"
 )
 
 // tables_test.go: writes the tables of the manual.
@@ -28,6 +31,38 @@ func eventTable(events []row, types string) string {
 		return "`" + e.name + "` | `" + fieldsOr(is, is, types) + "`"
 	})
 }
+
+// nestedObjects returns a section for each object below a struct. Its heading is the object's path, after prefix.
+func (c code) nestedObjects(t *testing.T, parent, prefix string) (sections string) {
+	for _, f := range c.types[parent].Type.(*ast.StructType).Fields.List {
+		name := strings.TrimLeft(types.ExprString(f.Type), "*[]")
+		if f.Names == nil || c.types[name] == nil {
+			continue
+		}
+		if _, isStruct := c.types[name].Type.(*ast.StructType); !isStruct {
+			continue
+		}
+		path := prefix + strings.TrimSuffix(c.member(f).name, "?")
+		if _, isList := f.Type.(*ast.ArrayType); isList {
+			path += "[]"
+		}
+		// A comment begins with the name of its type and a verb, as in "Member is a server".
+		about := strings.SplitN(strings.ReplaceAll(strings.TrimSpace(c.docs[name]), "\n", " "), " ", 3)[2]
+		about = callInText.ReplaceAllString(strings.ToUpper(about[:1])+about[1:], "`$0`")
+		own := c.fields(t, name)
+		if name == "Member" { // its comment refers to the fields that it shares with State
+			own = own[len(c.fields(t, "Standing")):]
+		}
+		sections += "### `" + path + "`\n\n" + wrap(about) + "\n\n" + table("field | what it holds", own, nameOf) + "\n"
+		sections += c.nestedObjects(t, name, path+".")
+	}
+	return sections
+}
+
+var oneLine = regexp.MustCompile(`(.{1,120})( |$)`)
+
+// wrap breaks a paragraph into lines of at most 120 characters.
+func wrap(text string) string { return strings.TrimSpace(oneLine.ReplaceAllString(text, "$1\n")) }
 
 func nameOf(r row) string { return "`" + r.name + "`" }
 

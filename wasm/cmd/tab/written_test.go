@@ -47,13 +47,19 @@ func TestGeneratedFilesAreCurrent(t *testing.T) {
 			"changing": callTable(changing[faults:], types),
 			"events":   eventTable(events, types),
 			"codes":    table("code | what it means", code.constants("../../tab/codes.go"), nameOf),
-			"state":    table("field | what it holds", code.fields(t, "State"), nameOf),
-			"causes":   table("cause | what it means", code.constants("../../tab/view/cause.go"), asString),
 			"problems": table("problem | what it means, and what to do", code.constants("../../tab/view/problems.go"), nameOf),
 		} {
 			text = between(t, text, "<!-- "+name+": go generate ./wasm/cmd/tab -->\n\n", "\n", table)
 		}
 		return text
+	})
+	rewrite(t, "../../../www/docs/reference/state.md", func(text string) string {
+		text = between(t, text, "<!-- state: go generate ./wasm/cmd/tab -->\n\n", "\n",
+			table("field | what it holds", code.fields(t, "State"), nameOf))
+		text = between(t, text, "<!-- causes: go generate ./wasm/cmd/tab -->\n\n", "\n",
+			table("cause | what it means", code.constants("../../tab/view/cause.go"), asString))
+		return between(t, text, "<!-- objects: go generate ./wasm/cmd/tab -->\n\n", "<!-- end -->",
+			code.nestedObjects(t, "State", ""))
 	})
 }
 

@@ -10,8 +10,9 @@ import (
 type Election struct {
 	// The term that the new leader won.
 	Term uint64 `json:"term"`
-	// Ids of the new leader and of the leader before it. They are equal if a leader was re-elected.
-	Leader   raft.ID `json:"leader"`
+	// Id of the new leader.
+	Leader raft.ID `json:"leader"`
+	// Id of the leader before it. The two are equal if a leader was re-elected.
 	Previous raft.ID `json:"previous"`
 	// True if the previous leader asked the new one to take over, so that no election timeout had to expire.
 	Handover bool `json:"handover"`

@@ -56,8 +56,7 @@ type State struct {
 	// Id of this device: 16 hex digits that all tabs of this browser share. Unlike id, it is the same after every
 	// reload and in every room, until the site's data is deleted.
 	Device raft.ID `json:"device"`
-	// link is the invitation: everyone who opens it joins the room. guest is true if the room was created in another
-	// browser or for a class; the page's plain URL does not open such a room.
+	// The room, and its invitation.
 	Room RoomState `json:"room"`
 	// Id of the cluster; empty before this server is in a cluster.
 	Cluster string `json:"cluster"`
@@ -69,8 +68,7 @@ type State struct {
 	Election *Election `json:"election"`
 	// Index of the oldest entry that log() returns. Earlier entries are in the snapshot only.
 	FirstIndex uint64 `json:"firstIndex"`
-	// The current configuration. index is its log entry. The lists hold ids, and outgoing is empty unless the
-	// configuration is joint. text describes the majorities that it requires.
+	// Which servers vote, and which only learn.
 	Configuration ConfigurationState `json:"configuration"`
 	// The servers of the cluster, as this one sees them.
 	Members []Member `json:"members"`
@@ -106,9 +104,7 @@ type State struct {
 	Settings Settings `json:"settings"`
 	// The room's slow motion, partition and optional rules, as teach() and partition() set them.
 	Teaching Teaching `json:"teaching"`
-	// error is the storage failure that stopped this server, or null. cause classifies it: full, cleared, taken (by
-	// another tab), closed, denied, newer (written by a newer page), busy (not responding; the server retries), damaged
-	// or other. It is empty without a failure.
+	// Where the log is stored, and the failure that stopped this server, if any.
 	Storage StorageState `json:"storage"`
 	// An explanation of the current problem and what to do about it. Empty if there is none.
 	Reason string `json:"reason"`
@@ -120,16 +116,19 @@ type State struct {
 	Cause Cause `json:"cause,omitempty"` // "network" | "disconnected" | "other-tab" | "alone" | "paused"
 }
 
-// RoomState is the room of a State.
+// RoomState is the room that this server belongs to.
 type RoomState struct {
-	Name  string `json:"name"`
-	Link  string `json:"link"`
-	Guest bool   `json:"guest"`
+	// The generated name of the room.
+	Name string `json:"name"`
+	// The invitation. Everyone who opens it joins the room.
+	Link string `json:"link"`
+	// True if the room was created in another browser or for a class. The page's plain URL does not open such a room.
+	Guest bool `json:"guest"`
 }
 
 // Voting is the room's rule for choosing voters, as far as this server has applied the log.
 type Voting struct {
-	// See Options.quorum.
+	// "fixed", "dynamic" or "host", as the option of join() has set it.
 	Quorum QuorumKind `json:"quorum"` // "fixed" | "dynamic" | "host"
 	// The device that is preferred as a voter; empty if the quorum is fixed.
 	Host raft.ID `json:"host"`
@@ -162,29 +161,35 @@ type Conflict struct {
 	Online bool `json:"online"`
 }
 
-// Member is a server of the cluster, as this server knows it. Before its first report ageMs is null, and
-// role is the only field of Standing that is known.
+// Member is a server of the cluster, as this server knows it. It also has the fields of state() from `role` to
+// `snapshotIndex`, as it has last reported them. Before its first report, only `role` is known of these.
 type Member struct {
 	Standing
-	// 16 hex digits.
-	ID   raft.ID `json:"id"`
-	Name string  `json:"name"`
+	// Id of the server: 16 hex digits. Each tab is a server, so count people by device.
+	ID raft.ID `json:"id"`
+	// Its generated name.
+	Name string `json:"name"`
 	// Its state().device. Empty before its first report, and if its page has an older tabraft.
 	Device raft.ID `json:"device"`
 	// False for a learner and for a standby. They do not count for a majority.
-	Voter     bool `json:"voter"`
-	Self      bool `json:"self"`
+	Voter bool `json:"voter"`
+	// True for this server.
+	Self bool `json:"self"`
+	// True if this server can reach it now. A member stays in the list for a while after it has gone.
 	Reachable bool `json:"reachable"`
-	// What this leader knows about the member's log; null if this server does not lead.
-	MatchIndex *uint64   `json:"matchIndex"`
-	NextIndex  *uint64   `json:"nextIndex"`
-	Progress   *Progress `json:"progress"`
+	// Index of the last entry that this leader knows it to have; null if this server does not lead.
+	MatchIndex *uint64 `json:"matchIndex"`
+	// Index of the next entry that this leader sends to it; null if this server does not lead.
+	NextIndex *uint64 `json:"nextIndex"`
+	// How this leader replicates to it; null if this server does not lead.
+	Progress *Progress `json:"progress"`
 	// Milliseconds until this leader removes the member for being unreachable. Otherwise null.
 	RemovalMs *int64 `json:"removalMs"`
 	// Round-trip time of the last answered ping, in milliseconds; null before the first one.
 	RTTMs *float64 `json:"rttMs"`
 	// State of the connection over `transport` or, if there is none, of the WebRTC connection attempt.
-	Link      string `json:"link"`      // Link
+	Link string `json:"link"` // Link
+	// "webrtc", "broadcast" between the tabs of one browser, or empty without a connection.
 	Transport string `json:"transport"` // Transport
 	// In a room of more than 12 servers, non-voters are not connected to each other. via is then the id of the server
 	// that forwards the member's reports, and link and transport describe the connection to that server. Otherwise
@@ -209,48 +214,66 @@ type Progress struct {
 	State string `json:"state"` // "probe" | "replicate" | "snapshot"
 	// Number of unacknowledged AppendEntries messages.
 	Inflight int `json:"inflight"`
-	// The snapshot that is being sent: its last index, the bytes that have arrived, and its size in
-	// bytes. All three are 0 without a snapshot.
-	SnapshotIndex    uint64 `json:"snapshotIndex"`
+	// Last index of the snapshot that is being sent; 0 without one.
+	SnapshotIndex uint64 `json:"snapshotIndex"`
+	// Bytes of that snapshot that have arrived.
 	SnapshotReceived uint64 `json:"snapshotReceived"`
-	SnapshotSize     uint64 `json:"snapshotSize"`
+	// Size of that snapshot in bytes.
+	SnapshotSize uint64 `json:"snapshotSize"`
 }
 
-// Votes are the answers to a candidate or pre-candidate, as ids.
+// Votes are the answers to a candidate or pre-candidate.
 type Votes struct {
+	// Ids of the servers that have granted their vote.
 	Granted []raft.ID `json:"granted"`
+	// Ids of those that have refused it.
 	Refused []raft.ID `json:"refused"`
 }
 
 // ConfigurationState is the configuration in force.
 type ConfigurationState struct {
-	Index     uint64    `json:"index"`
-	Committed bool      `json:"committed"`
-	Voters    []raft.ID `json:"voters"`
-	Outgoing  []raft.ID `json:"outgoing"`
-	Learners  []raft.ID `json:"learners"`
-	Text      string    `json:"text"`
+	// Index of its log entry.
+	Index uint64 `json:"index"`
+	// True if that entry is committed.
+	Committed bool `json:"committed"`
+	// Ids of the voters.
+	Voters []raft.ID `json:"voters"`
+	// Ids of the old voters while the configuration is joint. Otherwise empty.
+	Outgoing []raft.ID `json:"outgoing"`
+	// Ids of the members that do not vote.
+	Learners []raft.ID `json:"learners"`
+	// The majorities that it requires, in words.
+	Text string `json:"text"`
 }
 
 // TimerState is the timer of a server's core.
 type TimerState struct {
-	Kind        string `json:"kind"` // "election" | "heartbeat" | "none"
-	RemainingMs int64  `json:"remainingMs"`
-	TotalMs     int64  `json:"totalMs"`
+	// "election", "heartbeat" or "none".
+	Kind string `json:"kind"` // "election" | "heartbeat" | "none"
+	// Milliseconds until it fires.
+	RemainingMs int64 `json:"remainingMs"`
+	// Its whole duration in milliseconds.
+	TotalMs int64 `json:"totalMs"`
 }
 
-// Quorum is the number of reachable voters, of voters needed, and of all voters.
+// Quorum is the count of the voters.
 type Quorum struct {
-	Alive  int `json:"alive"`
+	// Voters that this server can reach, including itself.
+	Alive int `json:"alive"`
+	// Voters that a commit needs.
 	Needed int `json:"needed"`
+	// All voters.
 	Voters int `json:"voters"`
 }
 
 // StorageState is the state of the server's storage.
 type StorageState struct {
-	Kind  string  `json:"kind"`
+	// "file", "IndexedDB" or, in tests, "memory".
+	Kind string `json:"kind"`
+	// The failure that stopped this server, or null.
 	Error *string `json:"error"`
-	// Cause is the kind of Error, one of the Cause constants; empty without an Error.
+	// The kind of that failure: "full", "cleared", "taken" (by another tab), "closed", "denied", "newer" (written by a
+	// newer page), "busy" (not responding; the server retries), "damaged" or "other". Empty without a failure.
 	Cause string `json:"cause"`
 }
 
@@ -279,8 +302,10 @@ type LogWrite struct {
 
 // Kept is a server of this room whose data is archived in this browser. read(id) exports it; found(id) restores it.
 type Kept struct {
-	ID   raft.ID `json:"id"`
-	Name string  `json:"name"`
+	// Id of the server, and the argument for read() and found().
+	ID raft.ID `json:"id"`
+	// Its generated name.
+	Name string `json:"name"`
 	// "removed": the cluster removed it. "replaced": another history had all of its writes. "discarded": somebody chose
 	// another history. "founded": this browser forced a new cluster. "copied": it also ran in another browser.
 	// "restored": its storage was rolled back. "snapshot": this is a copy of a log, made before a snapshot from an

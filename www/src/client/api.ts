@@ -51,21 +51,26 @@ export interface Conflict {
   online: boolean;
 }
 
-/** Member is a server of the cluster, as this server knows it. Before its first report ageMs is null, and
- * role is the only field of Standing that is known. */
+/** Member is a server of the cluster, as this server knows it. It also has the fields of state() from `role` to
+ * `snapshotIndex`, as it has last reported them. Before its first report, only `role` is known of these. */
 export interface Member extends Standing {
-  /** 16 hex digits. */
+  /** Id of the server: 16 hex digits. Each tab is a server, so count people by device. */
   id: string;
+  /** Its generated name. */
   name: string;
   /** Its state().device. Empty before its first report, and if its page has an older tabraft. */
   device: string;
   /** False for a learner and for a standby. They do not count for a majority. */
   voter: boolean;
+  /** True for this server. */
   self: boolean;
+  /** True if this server can reach it now. A member stays in the list for a while after it has gone. */
   reachable: boolean;
-  /** What this leader knows about the member's log; null if this server does not lead. */
+  /** Index of the last entry that this leader knows it to have; null if this server does not lead. */
   matchIndex: number | null;
+  /** Index of the next entry that this leader sends to it; null if this server does not lead. */
   nextIndex: number | null;
+  /** How this leader replicates to it; null if this server does not lead. */
   progress: Progress | null;
   /** Milliseconds until this leader removes the member for being unreachable. Otherwise null. */
   removalMs: number | null;
@@ -73,6 +78,7 @@ export interface Member extends Standing {
   rttMs: number | null;
   /** State of the connection over `transport` or, if there is none, of the WebRTC connection attempt. */
   link: Link;
+  /** "webrtc", "broadcast" between the tabs of one browser, or empty without a connection. */
   transport: Transport;
   /** In a room of more than 12 servers, non-voters are not connected to each other. via is then the id of the server
    * that forwards the member's reports, and link and transport describe the connection to that server. Otherwise
@@ -97,16 +103,19 @@ export interface Progress {
   state: "probe" | "replicate" | "snapshot";
   /** Number of unacknowledged AppendEntries messages. */
   inflight: number;
-  /** The snapshot that is being sent: its last index, the bytes that have arrived, and its size in
-   * bytes. All three are 0 without a snapshot. */
+  /** Last index of the snapshot that is being sent; 0 without one. */
   snapshotIndex: number;
+  /** Bytes of that snapshot that have arrived. */
   snapshotReceived: number;
+  /** Size of that snapshot in bytes. */
   snapshotSize: number;
 }
 
 /** Kept is a server of this room whose data is archived in this browser. read(id) exports it; found(id) restores it. */
 export interface Kept {
+  /** Id of the server, and the argument for read() and found(). */
   id: string;
+  /** Its generated name. */
   name: string;
   /** "removed": the cluster removed it. "replaced": another history had all of its writes. "discarded": somebody chose
    * another history. "founded": this browser forced a new cluster. "copied": it also ran in another browser.
@@ -125,8 +134,9 @@ export interface Kept {
 export interface Election {
   /** The term that the new leader won. */
   term: number;
-  /** Ids of the new leader and of the leader before it. They are equal if a leader was re-elected. */
+  /** Id of the new leader. */
   leader: string;
+  /** Id of the leader before it. The two are equal if a leader was re-elected. */
   previous: string;
   /** True if the previous leader asked the new one to take over, so that no election timeout had to expire. */
   handover: boolean;
@@ -136,9 +146,11 @@ export interface Election {
   durationMs: number;
 }
 
-/** Votes are the answers to a candidate or pre-candidate, as ids. */
+/** Votes are the answers to a candidate or pre-candidate. */
 export interface Votes {
+  /** Ids of the servers that have granted their vote. */
   granted: string[];
+  /** Ids of those that have refused it. */
   refused: string[];
 }
 
@@ -169,7 +181,7 @@ export interface Teaching {
 
 /** Voting is the room's rule for choosing voters, as far as this server has applied the log. */
 export interface Voting {
-  /** See Options.quorum. */
+  /** "fixed", "dynamic" or "host", as the option of join() has set it. */
   quorum: "fixed" | "dynamic" | "host";
   /** The device that is preferred as a voter; empty if the quorum is fixed. */
   host: string;
@@ -193,8 +205,7 @@ export interface State extends Standing {
   /** Id of this device: 16 hex digits that all tabs of this browser share. Unlike id, it is the same after every
    * reload and in every room, until the site's data is deleted. */
   device: string;
-  /** link is the invitation: everyone who opens it joins the room. guest is true if the room was created in another
-   * browser or for a class; the page's plain URL does not open such a room. */
+  /** The room, and its invitation. */
   room: { name: string; link: string; guest: boolean };
   /** Id of the cluster; empty before this server is in a cluster. */
   cluster: string;
@@ -206,8 +217,7 @@ export interface State extends Standing {
   election: Election | null;
   /** Index of the oldest entry that log() returns. Earlier entries are in the snapshot only. */
   firstIndex: number;
-  /** The current configuration. index is its log entry. The lists hold ids, and outgoing is empty unless the
-   * configuration is joint. text describes the majorities that it requires. */
+  /** Which servers vote, and which only learn. */
   configuration: { index: number; committed: boolean; voters: string[]; outgoing: string[]; learners: string[]; text: string };
   /** The servers of the cluster, as this one sees them. */
   members: Member[];
@@ -243,9 +253,7 @@ export interface State extends Standing {
   settings: Settings;
   /** The room's slow motion, partition and optional rules, as teach() and partition() set them. */
   teaching: Teaching;
-  /** error is the storage failure that stopped this server, or null. cause classifies it: full, cleared, taken (by
-   * another tab), closed, denied, newer (written by a newer page), busy (not responding; the server retries), damaged
-   * or other. It is empty without a failure. */
+  /** Where the log is stored, and the failure that stopped this server, if any. */
   storage: { kind: string; error: string | null; cause: string };
   /** An explanation of the current problem and what to do about it. Empty if there is none. */
   reason: string;
