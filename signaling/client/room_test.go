@@ -213,6 +213,18 @@ func TestLinks(t *testing.T) {
 	}
 }
 
+// With the 23,040 short names, 2,000 rooms would have about 80 equal pairs.
+func TestUniqueRoomsHaveDifferentNames(t *testing.T) {
+	names := map[string]bool{}
+	for range 2000 {
+		r := UniqueRoom()
+		if back, err := ParseFragment(r.Fragment()); err != nil || back != r || names[r.Name] {
+			t.Fatalf("%+v came back as %+v, %v; its name came before: %v", r, back, err, names[r.Name])
+		}
+		names[r.Name] = true
+	}
+}
+
 func TestNewRooms(t *testing.T) {
 	if _, err := NewRoom("Not A Name"); !errors.Is(err, ErrBadName) {
 		t.Error(err)

@@ -17,7 +17,7 @@ import (
 
 // openInMemory starts a new server. Without a fragment it makes a room, and bootstraps its cluster.
 func (p *Page) openInMemory(observer func(view.Event)) (s *Server, room client.Room, err error) {
-	room = client.RandomRoom()
+	room = client.UniqueRoom()
 	if p.Fragment != "" {
 		room, err = client.ParseFragment(p.Fragment)
 	}

@@ -34,7 +34,7 @@ func (p *Page) chooseRoom(d *disk.Disk) (room client.Room, known disk.Room, err 
 	if len(p.Fragment) > 1 && !link.Has("new") {
 		return p.invitedTo(d)
 	}
-	room = client.RandomRoom()
+	room = p.newRoom()
 	fresh := disk.Room{ID: room.ID(), Link: room.Fragment(), Made: true, Used: disk.Now()}
 	fresh.Class = link.Field("new") == "class"
 	if link.Has("new") {
@@ -46,6 +46,15 @@ func (p *Page) chooseRoom(d *disk.Disk) (room client.Room, known disk.Room, err 
 	}
 	room, err = client.ParseFragment(known.Link)
 	return room, known, err
+}
+
+// newRoom returns a room with a unique name for a page that has called join(). tabraft's own page, which alone sets
+// ExtrasAtStart, shows the name to people and identifies nothing by it.
+func (p *Page) newRoom() client.Room {
+	if p.ExtrasAtStart {
+		return client.RandomRoom()
+	}
+	return client.UniqueRoom()
 }
 
 // invitedTo returns the room of the page's link, with the newest key that this browser knows.

@@ -79,7 +79,7 @@ func MakeRoom(path string, logger *slog.Logger) (client.Room, error) {
 			"servers, give its link with -room. For a new room, give another directory with -data", path, lost)
 	}
 	if h.meta().ID == raft.None {
-		room := client.RandomRoom()
+		room := client.UniqueRoom()
 		err = h.log.SetMeta(wal.Meta{Room: room.ID(), Link: room.Fragment(), ID: newID()})
 	}
 	// The secret is written last, so a missing secret means that an earlier attempt was interrupted.

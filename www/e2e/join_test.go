@@ -3,6 +3,7 @@ package e2e
 import (
 	"fmt"
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -72,6 +73,24 @@ func TestJoinedPageRecovers(t *testing.T) {
 	}
 	c.put(second, "after its removal", "yes")
 	c.waitAcked(first, second, third)
+}
+
+// Programs may use a room's name as its identifier. Only tabraft's own page, which shows the name, keeps it short.
+func TestRoomsOfProgramsHaveLongNames(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	site, b := staticFiles(t), startBrowser(t, browserOptions{})
+	tb := b.open(site + "own.html")
+	waitTrue(t, tb, "the page", loadTimeout, `location.pathname.endsWith("own.html")`)
+	for _, options := range []string{`{ storage: "own" }`, `{ storage: "own", room: "new" }`} {
+		room := roomOfLink(tb, `import("./tabraft.js").then(({ join }) => join(`+options+`))
+			.then((cluster) => cluster.state().room.link)`)
+		if !regexp.MustCompile(`^[a-z]+-[a-z]+-\d\d-[a-z2-7]{10}$`).MatchString(room.Name) {
+			t.Errorf("join(%s) has created the room %s", options, room.Name)
+		}
+	}
+	isShort := regexp.MustCompile(`^[a-z]+-[a-z]+-\d\d$`).MatchString
+	waitState(t, "a short name", loadTimeout, func(s State) bool { return isShort(s.Room.Name) }, b.open(site))
 }
 
 // If a page's content security policy forbids Workers, join() rejects with an error that names the missing directive.

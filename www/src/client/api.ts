@@ -644,7 +644,7 @@ export interface Options {
   /**
    * Name and key of the room, as at the end of an invite link: #room=NAME&key=KEY. Anyone who has both can join. By
    * default the page joins the most recently used room that this browser created, or creates one. With the
-   * room "new" and no key, every call creates another room.
+   * room "new" and no key, every call creates another room, with a unique name. A name or a key cannot be chosen.
    */
   room?: string;
   key?: string;
