@@ -93,6 +93,27 @@ func TestRoomsOfProgramsHaveLongNames(t *testing.T) {
 	waitState(t, "a short name", loadTimeout, func(s State) bool { return isShort(s.Room.Name) }, b.open(site))
 }
 
+// Other libraries let a program choose a room's name and a password.
+func TestJoinExplainsThatNamesAreNotChosen(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startBrowser(t, browserOptions{}).open(staticFiles(t) + "own.html")
+	waitTrue(t, tb, "the page", loadTimeout, `location.pathname.endsWith("own.html")`)
+	for options, first := range map[string]string{
+		`{ room: "my-room" }`:                `link: The room "my-room" has no key.`,
+		`{ room: "My Room" }`:                `link: The room "My Room" has no key.`,
+		`{ room: "my-room", key: "secret" }`: "the key in the link is damaged",
+		`{ room: "new", key: "secret" }`:     "the key in the link is damaged",
+	} {
+		var said string
+		tb.eval(`import("./tabraft.js").then(({ join }) => join(`+options+`))
+			.then(() => "joined", ({ code, message }) => code + ": " + message)`, &said)
+		if !contains(said, first) || !strings.Contains(said, `room: "new" makes the name and the key`) {
+			t.Errorf("join(%s) says %q", options, said)
+		}
+	}
+}
+
 // If a page's content security policy forbids Workers, join() rejects with an error that names the missing directive.
 func TestJoinNamesMissingPolicy(t *testing.T) {
 	tier.Browser(t)

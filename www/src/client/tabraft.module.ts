@@ -72,7 +72,7 @@ export async function join(options: Options = {}): Promise<Tabraft> {
         fragment,
       },
     );
-    const runs = waitUntilRunning(cluster, loading);
+    const runs = waitUntilRunning(cluster, loading, options);
     await Promise.race([loading, runs]); // a load error is more informative than the server's
     if (fragment === newRoom) rememberInTab(keysOf(storage).tab, ""); // links now lead to the new room
     return runs;
@@ -122,7 +122,7 @@ const startTimeout = 30_000;
  * Resolves when the server is running, and rejects if the server cannot start. The server's Worker may fail even before
  * the program has loaded.
  */
-function waitUntilRunning(cluster: Tabraft, loading: Promise<unknown>): Promise<Tabraft> {
+function waitUntilRunning(cluster: Tabraft, loading: Promise<unknown>, options: Options): Promise<Tabraft> {
   return new Promise((resolve, reject) => {
     let timer = setTimeout(() => refuse(lost, "failed"), loadTimeout);
     const over = () => {
@@ -145,7 +145,7 @@ function waitUntilRunning(cluster: Tabraft, loading: Promise<unknown>): Promise<
           over();
           resolve(cluster);
         } else if (!willStart(state)) {
-          refuse(state.reason, state.problem);
+          refuse(state.problem === "link" ? explainBadLink(state.reason, options) : state.reason, state.problem);
         }
       }),
     ];
@@ -160,6 +160,15 @@ function waitUntilRunning(cluster: Tabraft, loading: Promise<unknown>): Promise<
       },
     );
   });
+}
+
+/** The cause is a damaged invitation, or a program that tries to choose the name or the key. */
+function explainBadLink(reason: string, { room, key }: Options): string {
+  const fault = key ? reason : `The room ${JSON.stringify(room)} has no key`;
+  return (
+    `${fault}. You cannot choose a name or a key: join() with room: "new" makes the name and the key. ` +
+    "To join an existing room, pass both from its invitation."
+  );
 }
 
 const lost =
