@@ -56,13 +56,19 @@ func TestMachinesOfTheLastRelease(t *testing.T) {
 	inNode(t, nodeTests+"released.test.js", bundle)
 }
 
+func (p project) runVitest() {
+	p.t.Helper()
+	p.run("node", "node_modules/vitest/vitest.mjs", "run", "--environment=jsdom", "--testTimeout=60000",
+		"--hookTimeout=60000")
+}
+
 // The hooks and the manual's React application are tested in Vitest with jsdom, the way that users test their
 // components.
 func TestComponentsInVitest(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	p := projectWith(t, archive(t), "vitest", "jsdom", "@testing-library", "react", "react-dom")
-	for _, name := range []string{"hooks.test.jsx", "address.test.jsx"} {
+	for _, name := range []string{"hooks.test.jsx", "address.test.jsx", "identity.test.jsx"} {
 		p.write(name, doctest.Read(t, nodeTests+name))
 	}
 	// Vitest can replace join() only for the modules that it transforms.
@@ -78,7 +84,7 @@ func TestComponentsInVitest(t *testing.T) {
 			t.Errorf("the manual has a line that the example lacks: %s", line)
 		}
 	}
-	p.run("node", "node_modules/vitest/vitest.mjs", "run", "--environment=jsdom", "--testTimeout=60000")
+	p.runVitest()
 }
 
 func TestPackageKeepsTheHistoryOfAMachineUnderFaults(t *testing.T) {

@@ -37,7 +37,7 @@ type walkTab struct {
 
 func (tb *walkTab) room() string { return tb.rooms[len(tb.rooms)-1] }
 
-// A user opens pages in all the ways of the table in react.md. Nobody is in the friends' rooms.
+// A user opens pages in all the ways of the table in reference/react.md. Nobody is in the friends' rooms.
 func TestWalkThroughRooms(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()

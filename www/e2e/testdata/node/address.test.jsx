@@ -3,10 +3,10 @@
 
 import { waitFor } from "@testing-library/dom";
 import { startTransition, StrictMode, useEffect, useInsertionEffect, useLayoutEffect, useRef, useState } from "react";
-import { createContext, Fragment, useContext } from "react";
+import { createContext, Fragment, Suspense, use, useContext } from "react";
 import { flushSync } from "react-dom";
 import { createRoot } from "react-dom/client";
-import { RoomProvider, useCluster, useMachine } from "tabraft/react";
+import { RoomProvider, useCluster, useMachine, useRoom } from "tabraft/react";
 import { createRoom } from "tabraft/testing";
 import { afterAll, afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 
@@ -102,6 +102,14 @@ function History({ address }) {
 }
 
 const Outlet = ({ pages }) => pages[/\w+/.exec(useContext(Route))[0]];
+
+/** Mounts its children once the page has joined, and keeps them. Their hooks then share one `cluster`. */
+function AfterJoin({ children }) {
+  const { cluster } = useRoom(),
+    [isShown, setShown] = useState(false);
+  if (cluster && !isShown) setShown(true);
+  return isShown && children;
+}
 
 describe.each(Object.keys(routers))("a router that %s", (router) => {
   describe.each(Object.keys(ways))("with %s", (way) => {
@@ -201,6 +209,51 @@ describe.each(Object.keys(routers))("a router that %s", (router) => {
       expect(await outcome()).toMatchObject({ friend: [], own: ["new sits"] });
     });
 
+    describe.each([
+      ["before", "effects", Fragment, useEffect],
+      ["before", "layout effects", Fragment, useLayoutEffect],
+      ["after", "effects", AfterJoin, useEffect],
+      ["after", "layout effects", AfterJoin, useLayoutEffect],
+    ])("if a layout mounts with the old page %s the join, in %s", (when, _, Mount, useAnEffect) => {
+      const Shared = createContext(),
+        Share = ({ children }) => <Shared value={useList()}>{children}</Shared>;
+      const Around = ({ children }) => (
+        <Mount>
+          <Share>{children}</Share>
+        </Mount>
+      );
+
+      async function leaveFor(page) {
+        await show({ old: <OwnSeat label="old" useAnEffect={useAnEffect} />, new: page }, { Around });
+        await until(() => expect(writes).toHaveLength(1));
+        go(`/new${fragmentOf(own)}`);
+        return outcome();
+      }
+
+      test("a new page that writes through the layout's hook does not reach the old room", async () => {
+        const Page = () => <Seat label="new" from={useContext(Shared)} useAnEffect={useAnEffect} />,
+          result = await leaveFor(<Page />);
+        expect([result.friend.filter((text) => text.startsWith("new")), result.own]).toEqual([[], ["new sits"]]);
+      });
+
+      test("the old page's cleanup writes to the old room, unless its shared cluster rejects it", async () => {
+        const allowed = [{ friend: ["old sits", "old stands"], own: [], failed: [] }];
+        if (when === "after" && way === "useCluster") {
+          allowed.push({ friend: ["old sits"], own: [], failed: ["old stands: stopped"] });
+        }
+        expect(allowed).toContainEqual(await leaveFor(null));
+      });
+    });
+
+    test("hooks that mount together and leave together write their cleanups to the old room", async () => {
+      const seats = ["first", "second"].map((label) => <OwnSeat key={label} label={label} />);
+      await show({ old: seats }, { Around: AfterJoin });
+      await until(() => expect(writes).toHaveLength(2));
+      go(`/new${fragmentOf(own)}`);
+      const friendsList = ["first sits", "first stands", "second sits", "second stands"];
+      expect(await outcome()).toEqual({ friend: friendsList, own: [], failed: [] });
+    });
+
     test("a page with a provider of its own writes to the new room", async () => {
       const page = (key, child) => (
         <RoomProvider key={key} invitation>
@@ -243,6 +296,37 @@ describe.each(Object.keys(routers))("a router that %s", (router) => {
       await Promise.all(writes);
       expect(await contentOf(friend)).toEqual(["/old#rules", "/old?page=2", "old sits"]);
     });
+  });
+
+  // The new page may get the same `cluster` as the job, because the job's component never mounted.
+  test("a job that a suspended part of the old page has begun does not write to the new room", async () => {
+    const never = new Promise(() => {});
+    let jobsCluster, addPart;
+    function Job() {
+      const { cluster } = useRoom();
+      if (!jobsCluster) (jobsCluster = cluster).get("title").catch(() => {});
+      use(never);
+    }
+    function Old() {
+      const [part, setPart] = useState();
+      [hook, addPart] = [ways.useCluster(), setPart];
+      return <Suspense>{part}</Suspense>;
+    }
+    const New = () => void (hook = ways.useCluster());
+    root.render(
+      <Router navigate={routers[router]}>
+        <RoomProvider invitation>
+          <Outlet pages={{ old: <Old />, new: <New /> }} />
+        </RoomProvider>
+      </Router>,
+    );
+    await until(() => expect(hook?.ready).toBe(true));
+    addPart(<Job />);
+    await until(() => expect(jobsCluster).toBeDefined());
+    go(`/new${fragmentOf(own)}`);
+    await outcome();
+    record("job", jobsCluster.put(`${name}/job`, ""));
+    expect(await outcome()).toEqual({ friend: [], own: [], failed: ["job: stopped"] });
   });
 });
 

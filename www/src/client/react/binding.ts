@@ -6,8 +6,9 @@
 //   from the cleanup of an effect            to the room that the page leaves
 //   from anywhere else                       nowhere, because it could be meant for either room
 
-import { useEffect, useInsertionEffect, useLayoutEffect, useRef } from "react";
+import { useEffect, useInsertionEffect, useLayoutEffect, useMemo, useRef } from "react";
 import type { Address } from "./address";
+import { Group } from "./group";
 import type { RoomSource } from "./sources";
 
 /** React 18 warns of a layout effect on a server, where no effect runs anyway. */
@@ -47,6 +48,8 @@ export interface Routing {
 /** The tie between one hook and one room. */
 export class Binding {
   isUnmounted = false;
+  /** Unlike `isUnmounted`, this is set before the commit's first cleanup of a passive effect. */
+  isRemoved = false;
   /** The commit that ends this binding. A router can unmount a component without rendering the provider. */
   readonly commit: Commit = {};
   /** Set after a refused write. It may have been an effect of the new page, using a hook of the layout. */
@@ -57,16 +60,20 @@ export class Binding {
     readonly routing: Routing | undefined,
     private wanted: string,
     private sourceOf: (wanted: string) => RoomSource,
+    readonly group: Group,
   ) {}
 
   get room(): RoomSource {
     return this.sourceOf(this.wanted);
   }
 
-  /** Chooses the room for good, at the component's first effect or first write. */
+  /** Chooses the room for good, at the first effect or first write of any hook in the group. */
   settle(): void {
-    if (this.routing && !this.#isSettled) this.wanted = this.routing.address.wanted();
-    this.#isSettled = true;
+    if (this.#isSettled) return;
+    for (const binding of [this, ...this.group.members]) {
+      if (binding.routing && !binding.#isSettled) binding.wanted = binding.routing.address.wanted();
+      binding.#isSettled = true;
+    }
   }
 
   /** Returns the room for a write that is being made, or undefined if there is none. */
@@ -91,12 +98,22 @@ export function useBinding(
   routing: Routing | undefined,
   wanted: string,
   sourceOf: (wanted: string) => RoomSource,
+  hasJoined: boolean,
 ): Binding {
   const committed = useRef<Binding | undefined>(undefined),
     last = committed.current,
-    isSame = last && last.routing === routing && last.room.key === sourceOf(wanted).key,
-    binding = isSame ? last : new Binding(routing, wanted, sourceOf);
+    { key } = sourceOf(wanted),
+    isSame = last && last.routing === routing && last.room.key === key;
+  // A component that sets its state while rendering runs again before any commit, and must get the same `dispatch`.
+  const binding = useMemo(
+    () => (isSame ? last : new Binding(routing, wanted, sourceOf, Group.for(key, hasJoined && routing !== undefined))),
+    [isSame, last, routing, key],
+  );
   usePhase(binding.commit, binding);
+  useInsertionEffect(() => {
+    binding.group.add(binding);
+    binding.isRemoved = false; // a hot reload repeats the cleanup below
+  }, [binding]);
   useCommitEffect(() => {
     committed.current = binding;
     routing?.address.follow();
@@ -104,7 +121,9 @@ export function useBinding(
   // A hook that unmounts belongs to the old page. Its insertion effects end before all of its other effects.
   useInsertionEffect(() => {
     return () => {
-      if (committed.current) committed.current.mayServeNewPage = false;
+      if (!committed.current) return;
+      committed.current.mayServeNewPage = false;
+      committed.current.isRemoved = true;
     };
   }, []);
   useEffect(() => {

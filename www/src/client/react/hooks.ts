@@ -51,13 +51,14 @@ function useHookRoom(own?: Options) {
     wanted = provision.routing?.address.wanted() ?? "",
     routing = own?.room === undefined ? provision.routing : undefined,
     source = sourceOf(provision, wanted, own),
-    binding = useBinding(routing, wanted, (invitation) => sourceOf(provision, invitation, own)),
-    { room, isObsolete } = useRoomView(source, routing?.address, wanted);
-  const cluster = useMemo(
-    () => (routing && room.cluster ? boundCluster(room.cluster, source.key, binding) : room.cluster),
-    [room.cluster, binding],
-  );
-  return { room, cluster, binding, isObsolete };
+    { room, isObsolete } = useRoomView(source, routing?.address, wanted),
+    joined = room.cluster,
+    binding = useBinding(routing, wanted, (invitation) => sourceOf(provision, invitation, own), joined !== undefined),
+    { group } = binding;
+  if (routing && joined && !group.clusters.has(joined)) {
+    group.clusters.set(joined, boundCluster(joined, source, group, isObsolete));
+  }
+  return { room, cluster: routing && joined ? group.clusters.get(joined) : joined, binding, isObsolete };
 }
 
 /** Joins a room while the provider is mounted. */
