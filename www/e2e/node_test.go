@@ -87,6 +87,15 @@ func TestComponentsInVitest(t *testing.T) {
 	p.runVitest()
 }
 
+func TestTextFieldOfTheReactGuide(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	p := projectWith(t, archive(t), "vitest", "jsdom", "@testing-library", "react", "react-dom")
+	p.write("title.jsx", doctest.Blocks(t)[0])
+	p.write("title.test.jsx", doctest.Read(t, nodeTests+"title.test.jsx"))
+	p.runVitest()
+}
+
 func TestPackageKeepsTheHistoryOfAMachineUnderFaults(t *testing.T) {
 	tier.Nightly(t)
 	t.Log(inNode(t, nodeTests+"history.js", "120"))
