@@ -56,7 +56,7 @@ var (
 	// browserSearches are the other browser tests whose course depends on the seed.
 	browserSearches = []string{
 		"TestSoak", "TestWalkThroughTheLab", "TestWalkThroughTheLessons", "TestWalkThroughRooms",
-		"TestWalkWithReactRouter",
+		"TestWalkWithReactRouter", "TestPeopleComeAndGoInTheRouterGuide",
 	}
 	// installations are the browser tests that build and install tabraft as its users do.
 	installations = []string{

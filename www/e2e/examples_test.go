@@ -84,6 +84,52 @@ func TestExamples(t *testing.T) {
 	waitFor(t, "the second frame to show what the first one adds", gatherTimeout, func() error { return manual.tryEval(addInFrame, nil) })
 }
 
+// leaveBeforeGuest takes the order that leaves the only vote of a dynamic quorum with a guest who is gone.
+func leaveBeforeGuest(t *testing.T, creator, guest *tab) {
+	t.Helper()
+	waitQuorum(t, 1, creator, guest)
+	creator.eval("tabraft.leave()", nil)
+	creator.close()
+	guest.close()
+}
+
+// The creator of an example's room can write again at the plain address. The game's creator needs a new room for that.
+func TestGuestsDoNotLockCreatorsOutOfExamples(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	s, home, away := startServer(t), startBrowser(t, browserOptions{}), startBrowser(t, browserOptions{})
+	for _, example := range []string{"todo", "whiteboard", "game"} {
+		// This join() shares the example's server. Its leave() makes the next one the last.
+		exposed := func(tb *tab) *tab {
+			waitTrue(t, tb, "the room of "+example, loadTimeout,
+				`document.querySelector("[role=status]").textContent !== "Connecting…"`)
+			tb.eval(fmt.Sprintf(`import("../tabraft.js").then(async ({ join }) => {
+				const invitation = Object.fromEntries(new URLSearchParams(location.hash.slice(1)))
+				window.tabraft = await join({ storage: %q, ...invitation })
+				await tabraft.leave()
+			})`, example), nil)
+			return tb
+		}
+		page := s.url + "examples/" + example + ".html"
+		creator := exposed(home.open(page))
+		link := creator.state().Room.Link
+		leaveBeforeGuest(t, creator, exposed(away.open(link)))
+
+		creator = exposed(home.open(page))
+		if example == "game" {
+			creator.leaveBy(`document.querySelector("a[href='#room=new']").click()`)
+			waitTrue(t, creator, "the next page", loadTimeout, `!("tabraft" in window)`)
+			exposed(creator)
+		} else if now := creator.state().Room.Link; now != link {
+			t.Errorf("%s opens %s, want %s", example, now, link)
+		}
+		waitQuorum(t, 1, creator)
+		c := newCluster[*tab](t)
+		c.put(creator, "creator", "is back")
+		creator.close()
+	}
+}
+
 // quickStroke draws a 22-point line on the whiteboard, and finishes it while its first points are still being
 // committed.
 const quickStroke = `(async () => {

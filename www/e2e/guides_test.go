@@ -99,6 +99,13 @@ func TestJavaScriptGuideOnTwoDevices(t *testing.T) {
 		location.assign("#help")
 	}`)
 	waitTrue(t, third, "the anchor, without a reload", spreadTimeout, "window.hasStayed === true")
+
+	// The first device can write whoever has left last.
+	third.close()
+	leaveBeforeGuest(t, first, second)
+	first = first.browser.open(page)
+	waitQuorum(t, 1, first)
+	c.put(first, "color", "blue")
 }
 
 func TestConsoleExamples(t *testing.T) {

@@ -83,6 +83,18 @@ func TestReactGuide(t *testing.T) {
 	if text := waitText(t, second, "main", "This page is out of date.", gatherTimeout); strings.Contains(text, "version") {
 		t.Errorf("a player reads %q", text)
 	}
+
+	// A host who has left before the last guest can start another game.
+	second.navigate(first.state().Room.Link)
+	sees(second, "Players: 2.")
+	leaveBeforeGuest(t, first, second)
+	host = sees(first.browser.open(page), "Matches: 11.")
+	link = host.state().Room.Link
+	press(t, host, "New room")
+	waitTrue(t, host, "another room", loadTimeout,
+		fmt.Sprintf("![undefined, %q].includes(tabraft?.state().room.link)", link))
+	press(t, sees(host, alone), "Take 3")
+	sees(host, "Matches: 8.")
 }
 
 func TestRecoveryGuideInReact(t *testing.T) {

@@ -14,14 +14,21 @@ import (
 	"tabraft/signaling/client"
 )
 
+// newGuideApp returns the guide's application for react-router.
+func newGuideApp(t *testing.T) *routerApp {
+	app := newViteApp(t)
+	app.addForReactRouter()
+	app.add("index.html", doctest.Find(t, `src="/main.jsx"`))
+	app.add("lists.jsx", doctest.Find(t, "function ListRoom"))
+	app.add("main.jsx", withProbes(doctest.Find(t, "createBrowserRouter"), "."))
+	return app
+}
+
 func TestRouterGuide(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
-	app, blocks := newViteApp(t), doctest.Blocks(t)
-	app.addForReactRouter()
-	app.add("lists.jsx", blocks[0])
-	app.add("main.jsx", withProbes(blocks[1], "."))
-	app.policy = strings.TrimSpace(blocks[2])
+	app := newGuideApp(t)
+	app.policy = strings.TrimSpace(doctest.Find(t, "default-src 'self'; script-src"))
 	walkThroughLists(t, app.serve(buildWithVite(app.project, "/")), app.signaling)
 }
 
@@ -40,7 +47,9 @@ func TestRouterGuideInNext(t *testing.T) {
 	}
 	policy := strings.TrimSpace(doctest.Find(t, "default-src 'self'; script-src"))
 	app.policy = strings.Replace(policy, "script-src", "script-src 'unsafe-inline'", 1)
-	walkThroughLists(t, app.serve(buildWithNext(app.project)), app.signaling)
+	page := app.serve(buildWithNext(app.project))
+	t.Run("one user", func(t *testing.T) { walkThroughLists(t, page, app.signaling) })
+	t.Run("people come and go", func(t *testing.T) { holdMeeting(t, page) })
 }
 
 // A listWalk is a user with one tab, and a model of the list that it must show.
@@ -134,9 +143,7 @@ func (w *listWalk) followInvitation() {
 
 func (w *listWalk) createList() {
 	w.navigate(w.page)
-	// Next.js shows the button before it works.
-	waitTrue(w.t, w.tab, "the start page", loadTimeout, `location.pathname === "/" &&
-		Object.keys(document.querySelector("button") ?? {}).some((key) => key.startsWith("__reactProps"))`)
+	waitForStartPage(w.t, w.tab)
 	w.click("button")
 	link := waitText(w.t, w.tab, "output", "#room=", loadTimeout)
 	room := roomOfLink(w.tab, "location.href")
@@ -148,6 +155,14 @@ func (w *listWalk) createList() {
 	w.click("input[name=item]")
 	w.press("milk at " + room.Name + "\r")
 	waitText(w.t, w.tab, "ul", "milk", spreadTimeout)
+}
+
+// waitForStartPage waits until the button "New list" works. Next.js shows it before that.
+func waitForStartPage(t *testing.T, tb *tab) {
+	t.Helper()
+	waitTrue(t, tb, "the start page", loadTimeout, `location.pathname === "/" &&
+		document.querySelector("button")?.textContent === "New list" &&
+		Object.keys(document.querySelector("button")).some((key) => key.startsWith("__reactProps"))`)
 }
 
 // signIn visits another origin, which redirects to the list's path as an identity provider does.

@@ -1,6 +1,6 @@
 // Planning poker in React: render <App />, and send the invitation to the other players. poker.test.jsx tests it.
 
-import { RoomProvider, useMachine } from "tabraft/react";
+import { RoomProvider, useMachine, useRoom } from "tabraft/react";
 
 const cards = [1, 2, 3, 5, 8, 13];
 
@@ -24,9 +24,13 @@ export function App() {
   return (
     <RoomProvider invitation options={{ signal: "https://raft.example.org/", quorum: "dynamic" }}>
       <Table />
+      <NewTable />
     </RoomProvider>
   );
 }
+
+// The room stays with the player who leaves last, so its creator may return to a paused table.
+const NewTable = () => <button onClick={useRoom().newRoom}>New table</button>;
 
 export function Table() {
   const [{ votes, isShown }, dispatch, error, { ready, stale, reason, device, cluster }] = useMachine("poker", rules);

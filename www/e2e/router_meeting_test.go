@@ -1,0 +1,212 @@
+package e2e
+
+// An owner and two guests use the application of the guide routers.md, each in a browser of their own.
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/tier"
+)
+
+func TestPeopleComeAndGoInTheRouterGuide(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	app := newGuideApp(t)
+	holdMeeting(t, app.serve(buildWithVite(app.project, "/")))
+}
+
+// A person has at most one tab.
+type person struct {
+	*tab     // nil while it is closed
+	name     string
+	browser  *browser
+	isInList bool
+}
+
+type meeting struct {
+	t          *testing.T
+	invitation string
+	owner      *person
+	people     []*person
+	// acknowledged has the items that the page of their author has shown.
+	acknowledged []string
+}
+
+func holdMeeting(t *testing.T, page string) {
+	m := &meeting{t: t}
+	for _, name := range []string{"the owner", "the first guest", "the second guest"} {
+		m.people = append(m.people, &person{name: name, browser: startBrowser(t, browserOptions{})})
+	}
+	m.owner = m.people[0]
+	m.createList(page)
+	m.followTheGuidesTable()
+
+	random, rounds := tier.Rand(t), 1
+	if tier.Enabled("nightly") {
+		rounds = 4
+	}
+	for range rounds {
+		for range 8 {
+			p := m.people[random.IntN(len(m.people))]
+			moves := m.movesOf(p)
+			moves[random.IntN(len(moves))](p)
+			m.addIfOwnerIsThere()
+		}
+		for _, i := range random.Perm(len(m.people)) {
+			m.close(m.people[i])
+		}
+		m.open(m.owner)
+		m.add(m.owner)
+	}
+}
+
+// recordRequests notes whether the page has ever asked its user to get an invitation, however briefly.
+const recordRequests = `new MutationObserver((changes) => {
+	const texts = changes.flatMap(({ target, addedNodes }) => [target, ...addedNodes]).map((node) => node.textContent)
+	window.hasAsked ||= texts.some((text) => /ask for an? /i.test(text))
+}).observe(document.querySelector("main"), { subtree: true, childList: true, characterData: true })`
+
+func (m *meeting) createList(page string) {
+	m.owner.tab, m.owner.isInList = m.owner.browser.open(page), true
+	waitForStartPage(m.t, m.owner.tab)
+	m.owner.eval(recordRequests, nil)
+	m.owner.click("button")
+	m.invitation = waitText(m.t, m.owner, "output", "#room=", loadTimeout)
+	m.add(m.owner)
+	waitTrue(m.t, m.owner, "no request for an invitation", spreadTimeout, "window.hasAsked === false")
+}
+
+// followTheGuidesTable includes an order in which a dynamic quorum would leave the only vote with a guest.
+func (m *meeting) followTheGuidesTable() {
+	rows := regexp.MustCompile("(?m)\\. \\| `(.*)` \\|$").
+		FindAllStringSubmatch(doctest.Read(m.t, "www/docs/build/routers.md"), -1)
+	first, second := m.people[1], m.people[2]
+	m.open(first)
+	m.add(first)
+	m.leaveByLink(m.owner)
+	m.close(first)
+	m.open(m.owner)
+	m.add(m.owner)
+
+	m.open(first)
+	m.add(first)
+	m.leaveByLink(m.owner)
+	waitText(m.t, first, "main", rows[0][1], loadTimeout)
+	m.close(first)
+	m.open(second)
+	waitText(m.t, second, "main", rows[1][1], loadTimeout)
+	m.open(m.owner)
+	m.addItem(m.owner, rows[2][1])
+	waitText(m.t, second, "ul", rows[2][1], loadTimeout)
+	m.add(second)
+}
+
+func (m *meeting) movesOf(p *person) []func(*person) {
+	switch {
+	case p.tab == nil:
+		return []func(*person){m.open}
+	case !p.isInList:
+		return []func(*person){m.open, m.close}
+	}
+	return []func(*person){m.leaveByLink, m.reload, m.close}
+}
+
+// open shows the list: by Back from the start page, and otherwise in a new tab. The owner uses the plain path.
+func (m *meeting) open(p *person) {
+	m.t.Log(p.name, "opens the list")
+	switch {
+	case p.tab != nil:
+		p.leaveBy("history.back()")
+	case p == m.owner:
+		path, _, _ := strings.Cut(m.invitation, "#")
+		p.tab = p.browser.open(path)
+	default:
+		p.tab = p.browser.open(m.invitation)
+	}
+	m.waitInList(p)
+}
+
+func (m *meeting) waitInList(p *person) {
+	waitText(m.t, p, "output", m.invitation, loadTimeout)
+	p.isInList = true
+}
+
+func (m *meeting) leaveByLink(p *person) {
+	m.t.Log(p.name, "follows a link to the start page")
+	p.eval(`router.setTarget("/")`, nil)
+	waitTrue(m.t, p, "the link", loadTimeout, `router.target === "/"`)
+	p.eval(`document.querySelector("#target").click()`, nil) // a long list pushes it out of the window
+	waitForStartPage(m.t, p.tab)
+	p.isInList = false
+}
+
+func (m *meeting) reload(p *person) {
+	m.t.Log(p.name, "reloads")
+	p.reload()
+	m.waitInList(p)
+}
+
+func (m *meeting) close(p *person) {
+	if p.tab != nil {
+		m.t.Log(p.name, "closes the tab")
+		p.close()
+	}
+	p.tab, p.isInList = nil, false
+}
+
+// addIfOwnerIsThere lets everybody write to whom the guide promises that.
+func (m *meeting) addIfOwnerIsThere() {
+	for _, p := range m.people {
+		if m.owner.isInList && p.isInList {
+			m.add(p)
+		}
+	}
+}
+
+func (m *meeting) add(p *person) { m.addItem(p, "An item") }
+
+// addItem adds an item with the form, and checks that the page has each earlier one exactly once. A guest's page may
+// not have noticed yet that the owner was away, so the user tries another item after an alert.
+func (m *meeting) addItem(p *person, text string) {
+	for attempt := 1; ; attempt++ {
+		item := fmt.Sprintf("%s %d.%d of %s", text, len(m.acknowledged)+1, attempt, p.name)
+		if m.submit(p, item) {
+			m.acknowledged = append(m.acknowledged, item)
+			break
+		}
+		m.t.Log(item, "was not confirmed")
+		if attempt == 5 {
+			m.t.Fatalf("%s cannot write", p.name)
+		}
+	}
+	var shown []string
+	p.eval(`[...document.querySelectorAll("li")].map((row) => row.textContent)`, &shown)
+	shown = slices.DeleteFunc(shown, func(item string) bool { return !slices.Contains(m.acknowledged, item) })
+	if !slices.Equal(shown, m.acknowledged) {
+		m.t.Fatalf("%s sees %q, want %q", p.name, shown, m.acknowledged)
+	}
+}
+
+// submit reports whether the item has appeared in the list, rather than an alert.
+func (m *meeting) submit(p *person, item string) (isShown bool) {
+	waitTrue(m.t, p, "a list that takes "+item, loadTimeout, fmt.Sprintf(`{
+		const input = document.querySelector("input[name=item]"), button = input?.form.querySelector("button:enabled")
+		if (button) {
+			Object.assign(window, { hasAlerted: false, alert: () => { window.hasAlerted = true } })
+			input.value = %q
+			button.click()
+		}
+		Boolean(button) || document.querySelector("main").innerText
+	}`, item))
+	shows := fmt.Sprintf(`[...document.querySelectorAll("li")].some((row) => row.textContent === %q)`, item)
+	// React empties the form when its action has ended.
+	waitTrue(m.t, p, "the result of "+item, loadTimeout,
+		`document.querySelector("input[name=item]").value === "" && (hasAlerted || `+shows+")")
+	p.eval(shows, &isShown)
+	return isShown
+}
