@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -201,5 +202,13 @@ func TestEmptiedDirectoryMakesNoNewRoom(t *testing.T) {
 		if _, err := MakeRoom(dir, discardLog); err == nil {
 			t.Fatal("an empty room has taken the place of the lost one")
 		}
+	}
+}
+
+func TestRoomOfAPeerHasALongName(t *testing.T) {
+	room, err := MakeRoom(t.TempDir(), discardLog)
+	must.Succeed(t, err)
+	if !regexp.MustCompile(`^[a-z]+-[a-z]+-\d\d-[a-z2-7]{10}$`).MatchString(room.Name) {
+		t.Errorf("the room's name is %s", room.Name)
 	}
 }
