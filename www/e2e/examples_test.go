@@ -114,6 +114,11 @@ func TestGuestsDoNotLockCreatorsOutOfExamples(t *testing.T) {
 		creator := exposed(home.open(page))
 		link := creator.state().Room.Link
 		leaveBeforeGuest(t, creator, exposed(away.open(link)))
+		if example == "whiteboard" {
+			guest := away.open(link)
+			waitText(t, guest, "[role=status]", "Paused.", loadTimeout)
+			guest.close()
+		}
 
 		creator = exposed(home.open(page))
 		if example == "game" {

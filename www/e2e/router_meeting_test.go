@@ -97,6 +97,7 @@ func (m *meeting) followTheGuidesTable() {
 	m.add(first)
 	m.leaveByLink(m.owner)
 	waitText(m.t, first, "main", rows[0][1], loadTimeout)
+	waitText(m.t, first, "ul", m.acknowledged[len(m.acknowledged)-1], loadTimeout)
 	m.close(first)
 	m.open(second)
 	waitText(m.t, second, "main", rows[1][1], loadTimeout)
