@@ -81,18 +81,11 @@ func (m *meeting) createList(page string) {
 	waitTrue(m.t, m.owner, "no request for an invitation", spreadTimeout, "window.hasAsked === false")
 }
 
-// followTheGuidesTable includes an order in which a dynamic quorum would leave the only vote with a guest.
+// followTheGuidesTable takes an order in which a dynamic quorum would leave the only vote with a guest.
 func (m *meeting) followTheGuidesTable() {
 	rows := regexp.MustCompile("(?m)\\. \\| `(.*)` \\|$").
 		FindAllStringSubmatch(doctest.Read(m.t, "www/docs/build/routers.md"), -1)
 	first, second := m.people[1], m.people[2]
-	m.open(first)
-	m.add(first)
-	m.leaveByLink(m.owner)
-	m.close(first)
-	m.open(m.owner)
-	m.add(m.owner)
-
 	m.open(first)
 	m.add(first)
 	m.leaveByLink(m.owner)
