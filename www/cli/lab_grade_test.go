@@ -177,7 +177,7 @@ func TestClosingLinesSayHowToUploadInOrder(t *testing.T) {
 			"1. In Canvas", `"Import", and upload marks/table.csv`, "replaces", "2. In Canvas", `"Re-Upload Submissions"`,
 		}},
 		{own, "Last Name,First Name,Username,Lab [Total Pts: 40 Score] |5\nDoe,Jane,jd,\n", []string{
-			"1. In Blackboard", `"Work Offline" and "Upload", and upload marks/table.csv`,
+			"1. In Blackboard Ultra", `"Gradebook"`, "upload marks/table.csv", "post them", "read, not tried",
 		}},
 		{own, "Username,Last Name,First Name,Lab Points Grade <Numeric MaxPoints:40>,End-of-Line Indicator\n" +
 			"#jd,Doe,Jane,,#\n", []string{"1. In Brightspace", `"Import", and upload marks/table.csv`}},
@@ -199,6 +199,46 @@ func TestClosingLinesSayHowToUploadInOrder(t *testing.T) {
 			if _, rest, isThere = strings.Cut(rest, want); !isThere {
 				t.Fatalf("%s%s\nwant, in this order: %q", out, errs, c.want)
 			}
+		}
+	}
+}
+
+// A teacher corrects Jane's grade in the platform, and then gets Ben's late submission.
+func TestSecondUploadKeepsACorrectionIfTheTeacherFollowsTheClosingLines(t *testing.T) {
+	for platform, export := range map[string]string{
+		"Moodle's worksheet": "Identifier,Full name,Lab,Grade,Maximum grade,Last modified (grade)\n" +
+			"Participant 7,Jane Doe,,GRADE,40.00,-\nParticipant 8,Ben Berg,,,40.00,-\n",
+		"Moodle's gradebook": "First name,Last name,Email address,Assignment: Lab (Real)\n" +
+			"Jane,Doe,jane@example.org,GRADE\nBen,Berg,ben@example.org,-\n",
+		"Canvas": "Student,ID,Section,Lab (7)\nPoints Possible,,,40\nJane Doe,55,A,GRADE\nBen Berg,56,A,\n",
+		"Blackboard": "Last Name,First Name,Username,Lab [Total Pts: 40 Score] |5\n" +
+			"Doe,Jane,jane,GRADE\nBerg,Ben,ben,\n",
+		"Brightspace": "Username,Last Name,First Name,Lab Points Grade <Numeric MaxPoints:40>,End-of-Line Indicator\n" +
+			"#jane,Doe,Jane,GRADE,#\n#ben,Berg,Ben,,#\n",
+	} {
+		dir := t.TempDir()
+		must.Succeed(t, toolchain.WriteFiles(dir, map[string]string{"Jane Doe/a.pdf": "", "Ben Berg/a.pdf": ""}))
+		args := []string{"grade", dir, "-table", filepath.Join(dir, "table.csv"), "-max", "40"}
+		if platform != "Moodle's worksheet" {
+			args = append(args, "-column", "Lab")
+		}
+		grade := func(janesGrade string, flags ...string) (steps, upload string) {
+			table := strings.Replace(export, "GRADE", janesGrade, 1)
+			must.Succeed(t, toolchain.WriteFiles(dir, map[string]string{"table.csv": table}))
+			_, out, _ := lab(t, append(args, flags...)...)
+			_, steps, _ = strings.Cut(out, "To upload:")
+			file, err := os.ReadFile(filepath.Join(dir, "marks", "table.csv"))
+			must.Succeed(t, err)
+			return steps, strings.ToLower(string(file))
+		}
+		if steps, _ := grade(""); !strings.Contains(steps, "first export the table again") {
+			t.Errorf("%s, with the old export: %s", platform, steps)
+		}
+		if _, upload := grade("18"); strings.Contains(upload, "jane") || !strings.Contains(upload, "ben") {
+			t.Errorf("%s, with a new export: %s", platform, upload)
+		}
+		if steps, _ := grade("18", "-overwrite"); !strings.Contains(steps, "without -overwrite") {
+			t.Errorf("%s, with -overwrite: %s", platform, steps)
 		}
 	}
 }

@@ -93,6 +93,33 @@ func TestEveryoneWhoSubmittedInMoodleGetsTheirGradeAndFeedback(t *testing.T) {
 	}
 }
 
+func TestTeamGetsItsGradeAlthoughMoodleEscapesTheNameOfItsFolder(t *testing.T) {
+	teams := [][2]string{{"Smith & Jones", "Smith amp; Jones"}, {"R&D & Co", "Ramp;D amp; Co"}, {"A -> B", "A -gt; B"},
+		{"1 < 2", "1 lt; 2"}, {"Camp; Fire", "Camp; Fire"}, {"O'Neil", "ONeil"}}
+	dir, download := t.TempDir(), files{}
+	worksheet := "Identifier,Full name,Group,Grade,Maximum grade,Last modified (grade)\n"
+	for i, team := range teams {
+		download[fmt.Sprintf("%s_%d_assignsubmission_file/a.pdf", team[1], i+1)] = ""
+		worksheet += fmt.Sprintf("Participant %d,Student %c,%s,,40.00,-\n", 20+i, 'A'+i, team[0])
+	}
+	must.Succeed(t, toolchain.WriteFiles(dir, download))
+	var all []*Scorecard
+	for _, s := range found(t, dir) {
+		points, err := strconv.ParseFloat(s.ID, 64)
+		must.Succeed(t, err)
+		all = append(all, &Scorecard{Identity: s.Identity, Points: points, MaxPoints: 40})
+	}
+	filled, err := FillTable([]byte(worksheet), TableOptions{}, all)
+	must.Succeed(t, err)
+	var got []string
+	for _, row := range records(t, string(filled.Table)) {
+		got = append(got, row["Grade"])
+	}
+	if want := []string{"1", "2", "3", "4", "5", "6"}; !slices.Equal(got, want) {
+		t.Errorf("got the grades %q, want %q; without a row: %q", got, want, filled.Unknown)
+	}
+}
+
 func TestMoodlesGradebookGetsAllGradesButThoseOfNamesakes(t *testing.T) {
 	_, all := moodleClass(t, "solo")
 	const column = "Assignment: Lab 3 book (Real)"

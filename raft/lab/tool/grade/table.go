@@ -55,6 +55,7 @@ type Filled struct {
 	instructions  string // see upload
 	isAddedColumn bool   // the teacher has added the column to an export
 	hasZeros      bool   // some new grade is 0
+	overwrites    bool   // TableOptions.Overwrite
 }
 
 // An ExampleCell is the cell of one student with full points. It is empty if no row matches a submission.
@@ -74,7 +75,7 @@ func FillTable(file []byte, o TableOptions, all []*Scorecard) (*Filled, error) {
 	f := &Filled{
 		Format: t.format, Column: t.head[t.target], Max: t.maxGrade, Rows: len(t.people), MaxSource: t.maxSource,
 		IsGuess: (t.export == nil || t.isAddedColumn) && o.Max == 0, Contradiction: t.contradiction,
-		isAddedColumn: t.isAddedColumn,
+		isAddedColumn: t.isAddedColumn, overwrites: o.Overwrite,
 	}
 	if t.export != nil {
 		f.Platform, f.Export, f.IsUpload = t.export.platform, t.export.name, t.export.upload != nil
