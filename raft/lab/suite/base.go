@@ -194,7 +194,7 @@ func (l *Base) observe(e labrpc.Event) {
 		}
 	}
 	if e.Step == labrpc.Sent {
-		l.meter.Add(RPCs, 1)
+		l.meter.AddRPC(e.Method)
 	}
 	l.meter.Add(SentBytes, e.Bytes)
 	record.RPC(e)

@@ -17,6 +17,9 @@ import (
 // explainRaft adds the rule, the source line and the diagram from an observer to a failure. kind is the failure's kind
 // from the Raft's point of view.
 func (l *Base) explainRaft(f *Failure, watch *rules.Observer, kind rules.Kind) {
+	if f.Kind == rules.TooMuchWork {
+		f.Code = l.meter.busiestSender()
+	}
 	if kind == rules.TooMuchWork && l.meter.stuck.Load() != nil {
 		kind = rules.NoAgreement // the test would have waited in vain for the server that is stuck
 	}

@@ -68,7 +68,7 @@
 //	lab.go server.go service.go
 //	                one run: the servers, and the service above each
 //	base.go api.go  what every run needs, also in package kvsuite: randomness, failures, calls into student code
-//	run.go bubble.go work.go watchdog.go loopcheck.go stacks.go panic.go crash.go
+//	run.go bubble.go work.go last_rpcs.go watchdog.go loopcheck.go stacks.go panic.go crash.go
 //	                control of a run: virtual time, deadlocks, endless loops, panics
 //	recorded.go     the replay of an instrumented program: see package record
 //	suite.go gotest.go patched.go result.go

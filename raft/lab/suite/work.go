@@ -76,6 +76,8 @@ type Meter struct {
 	applied int // the highest index that any server has applied
 	// stuck is the failure message once a server has received too many fruitless RPCs.
 	stuck atomic.Pointer[string]
+
+	last lastRPCs
 }
 
 // maxMetered is the number of servers whose progress a Meter follows.
@@ -108,6 +110,20 @@ func (m *Meter) limit(test string) {
 //go:norace
 func (m *Meter) Add(w Work, n int) { m.counts[w] += int64(n) }
 
+// AddRPC counts an RPC. It must be called by the goroutine that sends it.
+//
+//go:norace
+func (m *Meter) AddRPC(method string) {
+	m.counts[RPCs]++
+	isNearLimit := m.counts[RPCs] > m.factor*workLimits[RPCs].most-maxLastRPCs
+	for i := range m.servers {
+		isNearLimit = isNearLimit || m.servers[i].fruitless > m.maxFruitless()-maxLastRPCs
+	}
+	if m.factor > 0 && isNearLimit {
+		m.last.add(method)
+	}
+}
+
 // AddSave counts a save of a Persister.
 func (m *Meter) AddSave(state, snapshot []byte) {
 	m.Add(Saves, 1)
@@ -121,16 +137,24 @@ func (m *Meter) AddDelivery(server int) {
 	if m.factor == 0 || server >= maxMetered || m.servers[server].applied >= m.applied {
 		return
 	}
-	most, s := maxFruitlessRPCs+fruitlessPerEntry*int64(m.applied), &m.servers[server]
-	if m.factor == unknownFactor {
-		most *= unknownFactor
-	}
+	most, s := m.maxFruitless(), &m.servers[server]
 	s.fruitless++
 	if s.fruitless > most && m.stuck.Load() == nil {
-		message := fmt.Sprintf("the test was stopped, because server %d received more than %d RPCs without applying "+
-			"index %d, which has been applied before", server, most, s.applied+1)
+		message := stopMessage(fmt.Sprintf("server %d received more than %d RPCs without applying index %d, which has "+
+			"been applied before", server, most, s.applied+1)) + m.last.summary().text
 		m.stuck.Store(&message)
 	}
+}
+
+// maxFruitless returns the number of fruitless RPCs that a server may receive.
+//
+//go:norace
+func (m *Meter) maxFruitless() int64 {
+	most := maxFruitlessRPCs + fruitlessPerEntry*int64(m.applied)
+	if m.factor == unknownFactor {
+		return most * unknownFactor
+	}
+	return most
 }
 
 // SetApplied records the last index that a server of a Raft test has applied, or has restored at a start.
@@ -161,9 +185,29 @@ func (m *Meter) Excess() string {
 	}
 	m.counts[goroutines], m.counts[wakeups] = bubbleGoroutines, bubbleWakeups
 	for w, count := range m.counts {
-		if most := m.factor * workLimits[w].most; most > 0 && count > most {
-			return fmt.Sprintf("the test was stopped, because the servers "+workLimits[w].exceeded, most)
+		most := m.factor * workLimits[w].most
+		if most == 0 || count <= most {
+			continue
 		}
+		message := stopMessage(fmt.Sprintf("the servers "+workLimits[w].exceeded, most))
+		if Work(w) == RPCs {
+			message += m.last.summary().text
+		}
+		return message
 	}
 	return ""
+}
+
+func stopMessage(reason string) string {
+	return "the test was stopped, because " + reason + ". That limit is the lab's, not the course's"
+}
+
+// busiestSender returns the line that sent most of the last RPCs, if there were too many RPCs in all. It may be nil.
+//
+//go:norace
+func (m *Meter) busiestSender() *rules.Code {
+	if m.factor == 0 || m.counts[RPCs] <= m.factor*workLimits[RPCs].most {
+		return nil
+	}
+	return m.last.summary().code
 }

@@ -119,7 +119,7 @@ type Call struct {
 func Send(end any, method string, args any) *Call {
 	run.mu.Lock()
 	run.net.calls++
-	run.external.Add(suite.RPCs, 1)
+	run.external.AddRPC(method)
 	c := &Call{link: run.cluster.links[end], end: end, event: labrpc.Event{Call: run.net.calls, Method: method}}
 	if from := c.link.from; from != nil {
 		c.event.End = labrpc.Link{From: from.id, To: c.link.to, Life: from.number}

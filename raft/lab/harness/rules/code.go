@@ -71,6 +71,15 @@ func IsStudentCall(pc uintptr, function string) bool {
 	return !IsTesterFile(file)
 }
 
+// OutermostCall returns the student's outermost call among the results of runtime.Callers, or nil.
+func OutermostCall(callers []uintptr) *Code {
+	frames := stack(callers).studentFrames()
+	if len(frames) == 0 {
+		return nil
+	}
+	return &frames[len(frames)-1]
+}
+
 // A stack holds the program counters of the calls that led to an event, innermost first.
 type stack []uintptr
 

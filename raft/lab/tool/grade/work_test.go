@@ -72,7 +72,8 @@ func TestEndlessRetriesAreStoppedEarlyButSlowBackupPasses(t *testing.T) {
 	raft["src/raft/storm.go"] = stormFile
 	run := nativeRunner(t, filepath.Join(raft.Write(t), "src", "raft"))
 	r := run("BasicAgree", firstSeed, "lost log")
-	if r.Failure == nil || !strings.Contains(r.Failure.Message, "RPCs without applying index") || r.RPCs > 20_000 {
+	if r.Failure == nil || !strings.Contains(r.Failure.Message, "RPCs without applying index") || r.RPCs > 20_000 ||
+		!strings.Contains(r.Failure.Message, "were AppendEntries from leader.go:") {
 		t.Errorf("with a lost log, after %d RPCs: %s", r.RPCs, r.Text(""))
 	}
 	for _, test := range []string{"Backup", "ReliableChurn"} {
@@ -95,8 +96,11 @@ func TestEndlessWorkFailsARunButBusyRaftsPass(t *testing.T) {
 		"large saves": "persisted more", "applies": "applyCh", "goroutines": "at once", "wakeups": "woke",
 	} {
 		f := run("InitialElection", 1, storm).Failure
-		if f == nil || f.Kind != rules.TooMuchWork || !strings.Contains(f.Message, want) {
+		if f == nil || f.Kind != rules.TooMuchWork || !strings.Contains(f.Message, want) ||
+			!strings.Contains(f.Message, "That limit is the lab's") {
 			t.Errorf("endless %s: %+v", storm, f)
+		} else if storm == "RPCs" && (!strings.Contains(f.Message, "were Ping from storm.go:") || f.Code == nil) {
+			t.Errorf("the RPCs are not named: %+v", f)
 		}
 	}
 	for _, test := range []string{"Backup", "Figure8Unreliable"} {
