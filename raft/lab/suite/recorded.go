@@ -1,8 +1,13 @@
 package suite
 
 import (
+	"cmp"
+	"fmt"
+	"path"
 	"runtime"
 	"runtime/debug"
+	"strings"
+	"unicode"
 
 	"tabraft/raft/lab/harness/record"
 	"tabraft/raft/lab/harness/rules"
@@ -37,13 +42,46 @@ func (f *Failure) recording() *rules.Recording {
 }
 
 // FirstPlace returns the line to look at first, or nil. It is the recording's line if there is one, and otherwise Code.
-// If the recording has failed, only the line of a panic or of an endless loop is certain.
+// If the recording has failed, only the line of a panic, of an endless loop or of too many RPCs is certain.
 func (f *Failure) FirstPlace() *rules.Code {
 	if r := f.recording(); r != nil && r.Code != nil {
 		return r.Code
 	}
-	if f.Replay != "" && f.Kind != rules.Panicked && f.Kind != "" && f.Loop == nil { // a crash has no kind
+	isCertain := f.isPanic() || f.Loop != nil || f.Kind == rules.TooMuchWork && f.Diagnosis == nil
+	if f.Replay != "" && f.recording() == nil && !isCertain {
 		return nil
 	}
 	return f.Code
+}
+
+// isPanic reports whether the program panicked or ended. A crash has no kind.
+func (f *Failure) isPanic() bool { return f.Kind == rules.Panicked || f.Kind == "" }
+
+// CompareWithRun is called on the replay of a run that has failed. If the replay has ended in another way, its report
+// then says so, and quotes the run's failure.
+func (r Result) CompareWithRun(run *Failure) {
+	f := cmp.Or(r.Failure, r.Beyond)
+	if run == nil || f == nil || f.recording() == nil || r.FailsLike(run) {
+		return
+	}
+	message, _, _ := strings.Cut(run.Message, "\n")
+	f.Replay = fmt.Sprintf("this report explains a replay, which ended in another way than the run. The run failed "+
+		"with \"%s\".", message)
+}
+
+// FailsLike reports whether a replay has failed in the same way as its run, if at another time or server.
+func (r Result) FailsLike(run *Failure) bool {
+	return r.Failure != nil && r.Failure.manner() == run.manner()
+}
+
+// manner returns a failure's kind, with more detail for the kinds that cover unrelated failures.
+func (f *Failure) manner() string {
+	switch {
+	case f.isPanic() && f.Code != nil:
+		return fmt.Sprintf("a panic at %s:%d", path.Base(f.Code.File), f.Code.Line)
+	case f.isPanic(), f.Kind == rules.BadState, f.Kind == rules.TooMuchWork:
+		message, _, _ := strings.Cut(f.Message, "\n")
+		return strings.Join(strings.FieldsFunc(message, unicode.IsDigit), "")
+	}
+	return string(f.Kind)
 }

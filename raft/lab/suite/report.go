@@ -62,6 +62,9 @@ func (r Result) Report(replay string) string {
 			*lines = append(*lines, fmt.Sprintf("  %-9s %s", label+":", text))
 		}
 	}
+	if f.recording() != nil { // the headline is then the replay's, which the reader must know first
+		add(&head, "Replay", f.Replay)
+	}
 	if d := f.Diagnosis; d != nil {
 		label, rule := cmp.Or(d.Label, "Suspected"), ""
 		if d.Certain {
@@ -82,7 +85,9 @@ func (r Result) Report(replay string) string {
 		add(&head, "Harm", f.Harm)
 	}
 	add(&tail, "Note", f.Unread)
-	add(&tail, "Replay", f.Replay)
+	if f.recording() == nil {
+		add(&tail, "Replay", f.Replay)
+	}
 	if code := f.FirstPlace(); code != nil {
 		tail = append(tail, fmt.Sprintf("  Code: %s:%d, in %s", path.Base(code.File), code.Line, code.Func))
 	} else if f.recording() != nil {

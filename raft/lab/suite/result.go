@@ -99,7 +99,8 @@ type Failure struct {
 	Unsent []unsent.Field `json:"unsent,omitempty"`
 	// Unread says which of the Raft's RPCs the lab could not read, and so could not use to explain the failure.
 	Unread string `json:"unread,omitempty"`
-	// Replay says why the failure has no recording, if one was attempted.
+	// Replay says why the failure has no recording, if one was attempted. With a recording, it is set if this is the
+	// failure of a replay, and the run had failed in another way.
 	Replay string `json:"replay,omitempty"`
 	// Loop is the endless loop that caused the failure, if any.
 	Loop *Loop `json:"loop,omitempty"`

@@ -6,6 +6,7 @@ import type { Precompiled } from "./compile/builds";
 import { activityOf, failureOf } from "./gaps/progress";
 import { Model } from "./model";
 import type { Problem, SourceFile } from "./editor/source";
+import { resultsOf } from "./results/verdict";
 import type { StoredResult } from "./run/test-runs";
 import { writeArchive } from "./workspace/work";
 import type { Help, RunRequest } from "./protocol";
@@ -728,6 +729,25 @@ test("a replay that fails in another way replaces the whole explanation", async 
   await model.runs.investigation(first).record();
   const { verdict, line, harm, finding } = first.shown!;
   assert.deepEqual([verdict, line, harm, finding], ["failed", "the replay's message", undefined, undefined]);
+});
+
+test("a replay is told how the run failed, and its remark on a difference stands above the cause", async () => {
+  const replay = "the run failed in another way";
+  const { model, runs } = setUp(({ record }) => {
+    const { failure } = failed("vote-refused");
+    const replayed = { ...failure, replay, story: { ...failure.story, recording: {} } };
+    return { verdict: "failed", failure: record ? replayed : { ...failure, kind: "no leader", message: "none" } };
+  });
+  const first = model.runs.find("First")!;
+  await model.runs.runPart();
+  await model.runs.investigation(first).record();
+  const { kind, message } = runs.at(-1)!.original!;
+  assert.deepEqual([kind, message], ["no leader", "none"]);
+  assert.deepEqual(resultsOf(first.shown!)[0], {
+    label: "Replay",
+    headline: "",
+    detail: "The run failed in another way.",
+  });
 });
 
 test("a replay that diverges keeps the verdict, and reports that nothing was recorded", async () => {

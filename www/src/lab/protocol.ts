@@ -36,6 +36,7 @@ export interface RunRequest {
   story?: boolean;
   record?: boolean;
   until?: number;
+  original?: Failure;
   replay?: string;
   declaration?: Declaration;
   tells?: Step;
@@ -167,15 +168,6 @@ export interface Change {
   lost?: boolean;
 }
 
-/** unsent.Declaration */
-export interface Declaration {
-  type: string;
-  name: string;
-  saved?: boolean;
-  file: string;
-  line: number;
-}
-
 /** suite.Failure */
 export interface Failure {
   kind: string;
@@ -194,6 +186,15 @@ export interface Failure {
   loop?: Loop;
   stacks?: string;
   running?: boolean;
+}
+
+/** unsent.Declaration */
+export interface Declaration {
+  type: string;
+  name: string;
+  saved?: boolean;
+  file: string;
+  line: number;
 }
 
 /** runner.Seat */

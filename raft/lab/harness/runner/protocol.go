@@ -29,6 +29,8 @@ type Request struct {
 	// details are withheld. Until is the Timeline.Until of the run that is replayed.
 	Record bool          `json:"record,omitempty"`
 	Until  time.Duration `json:"until,omitempty"`
+	// Original is the failure of that run, if it had one: see suite.Result.CompareWithRun.
+	Original *suite.Failure `json:"original,omitempty"`
 	// Replay is the instruction, printed in a report, for repeating the run.
 	Replay string `json:"replay,omitempty"`
 	// Declaration is the cause of a failure that lists its field in Unsent. With Judge, it also completes an earlier

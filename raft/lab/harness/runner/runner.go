@@ -179,6 +179,7 @@ func (h *Host) judge(o suite.Options) error {
 
 func (h *Host) emitResult(kind string, r suite.Result) {
 	if f := cmp.Or(r.Failure, r.Beyond); f != nil {
+		r.CompareWithRun(h.Original)
 		f.BlameField(h.Declaration)
 	}
 	r = h.Disclosure.Cut(r)

@@ -31,7 +31,8 @@ const ReplayLimit = 3 * time.Minute
 type Replay func(ctx context.Context, test string, seed uint64, until time.Duration) (Result, error)
 
 // Record replays a run that has a failure or a finding, and returns the run to explain: the first recorded replay that
-// fails too, or that has the same finding. If there is none, it returns r, and Failure.Replay says why.
+// fails in the same way, or that has the same finding. Failing that, it returns a replay that fails in another way, or
+// else r. Failure.Replay then says so.
 func (replay Replay) Record(ctx context.Context, r Result) Result {
 	f := cmp.Or(r.Failure, r.Beyond)
 	if f == nil || f.Running { // an endless loop never reaches the end of a replay
@@ -48,6 +49,7 @@ func (replay Replay) Record(ctx context.Context, r Result) Result {
 	if g := cmp.Or(again.Failure, again.Beyond); g.Harm == "" && strings.HasPrefix(f.Harm, suite.InAimedRun) {
 		g.Harm = f.Harm
 	}
+	again.CompareWithRun(r.Failure)
 	return again
 }
 
@@ -55,7 +57,7 @@ func (replay Replay) Record(ctx context.Context, r Result) Result {
 func (replay Replay) untilAlike(ctx context.Context, r Result) (Result, error) {
 	why := errors.New("the replays of this seed did not fail in the same way")
 	until := cmp.Or(cmp.Or(r.Failure, r.Beyond).Timeline, &rules.Timeline{}).Until
-	var fallback *Result // a replay that explains the failure only in part
+	var fallback *Result // a replay that explains the failure only in part, or another failure
 	for range maxReplays {
 		again, err := replay(ctx, r.Test, r.Seed, until)
 		if err != nil {
@@ -79,6 +81,8 @@ func (replay Replay) untilAlike(ctx context.Context, r Result) (Result, error) {
 			why = errors.New("the lab could not observe the replay's servers")
 		case g.Timeline.Recording == nil: // the replay may have failed later than the first run
 			why, until = errors.New("the recording ended before the replay did"), g.Timeline.Until
+		case r.Failure != nil && !again.FailsLike(r.Failure):
+			fallback = cmp.Or(fallback, &again)
 		case until > 0 && g.Timeline.Until > until: // if only by nanoseconds, the lines that matter most are missing
 			fallback, until = &again, g.Timeline.Until
 		default:

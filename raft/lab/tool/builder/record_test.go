@@ -30,7 +30,7 @@ func TestReportComesWhollyFromTheFirstReplayThatFails(t *testing.T) {
 	failed := func(run string, recording *rules.Recording) Result {
 		return Result{Result: suite.Result{Verdict: suite.Failed, Failure: &suite.Failure{Message: run + " message",
 			Harm: run + " harm", Trace: run + " diagram", Diagnosis: &rules.Finding{Text: run + " diagnosis"},
-			Timeline: &rules.Timeline{Recording: recording}}}}
+			Kind: rules.NoLeader, Timeline: &rules.Timeline{Recording: recording}}}}
 	}
 	replays := []Result{{}, failed("second", &rules.Recording{}), failed("third", &rules.Recording{})}
 	replay := func(context.Context, string, uint64, time.Duration) (r Result, _ error) {
@@ -46,7 +46,7 @@ func TestReportComesWhollyFromTheFirstReplayThatFails(t *testing.T) {
 func TestReplayIsRepeatedIfItsRecordingEndsBeforeItsViolation(t *testing.T) {
 	failedAt := func(at time.Duration, message string) Result {
 		return Result{Result: suite.Result{Verdict: suite.Failed, Failure: &suite.Failure{Message: message,
-			Timeline: &rules.Timeline{Until: at, Recording: &rules.Recording{}}}}}
+			Kind: rules.NoLeader, Timeline: &rules.Timeline{Until: at, Recording: &rules.Recording{}}}}}
 	}
 	for want, violations := range map[string][]time.Duration{
 		"recorded until 100ns": {99},
@@ -92,8 +92,43 @@ func TestReplayThatPassesExplainsAFailureIfItBreaksTheSameRule(t *testing.T) {
 		}
 		failure := &suite.Failure{Diagnosis: &rules.Finding{Rule: rules.OldTermCommit}}
 		r := Replay(replay).Record(t.Context(), Result{Result: suite.Result{Verdict: suite.Failed, Failure: failure}})
-		if (r.Beyond == found) != explains {
+		if (r.Beyond == found) != explains || strings.Contains(r.Text(""), "another way than the run") != explains {
 			t.Errorf("with a replay that breaks %s:\n%s", rule, r.Text(""))
+		}
+	}
+}
+
+func TestReplayThatFailsInAnotherWaySaysSoAndNamesBothFailures(t *testing.T) {
+	at := func(line int) *rules.Code { return &rules.Code{File: "raft.go", Line: line} }
+	leaders := suite.Failure{Kind: rules.TwoLeaders, Message: "term 1 has 2 leaders"}
+	stall := suite.Failure{Kind: rules.NoAgreement, Message: "no agreement on 7"}
+	wrongIndex := suite.Failure{Kind: rules.BadState, Message: "got index 2, want 1"}
+	crash := suite.Failure{Message: "server 1: panic: boom\nits stack", Code: at(5)}
+	for _, c := range []struct {
+		run     suite.Failure
+		replays []suite.Failure // the last one is repeated
+		differs bool
+	}{
+		{leaders, []suite.Failure{stall}, true},
+		{leaders, []suite.Failure{stall, {Kind: rules.TwoLeaders, Message: "two leaders in term 3"}}, false},
+		{wrongIndex, []suite.Failure{{Kind: rules.BadState, Message: "got index 13, want 12"}}, false},
+		{wrongIndex, []suite.Failure{{Kind: rules.BadState, Message: "the leader rejected Start"}}, true},
+		{crash, []suite.Failure{{Kind: rules.Panicked, Message: "server 2 panicked", Code: at(5)}}, false},
+		{crash, []suite.Failure{{Kind: rules.Panicked, Message: "server 2 panicked", Code: at(6)}}, true},
+	} {
+		replayed := 0
+		replay := func(context.Context, string, uint64, time.Duration) (Result, error) {
+			f := c.replays[min(replayed, len(c.replays)-1)]
+			replayed++
+			f.Timeline = &rules.Timeline{Recording: &rules.Recording{}}
+			return Result{Result: suite.Result{Verdict: suite.Failed, Failure: &f}}, nil
+		}
+		run := Result{Result: suite.Result{Verdict: suite.Failed, Failure: &c.run}}
+		report := Replay(replay).Record(t.Context(), run).Report("")
+		first, _, _ := strings.Cut(c.run.Message, "\n")
+		namesRun := strings.Contains(report, "another way") && strings.Contains(report, first)
+		if namesRun != c.differs || !strings.Contains(report, c.replays[len(c.replays)-1].Message) {
+			t.Errorf("after %q:\n%s", first, report)
 		}
 	}
 }

@@ -140,7 +140,8 @@ export class Debugger {
       this.#whatIfNote,
       test.filesChanged && offersWhatIf ? "The code has changed. Run the test again first." : running,
     );
-    say(this.#replayNote, this.investigation.recording ? "Recording your variables…" : (outcome?.replay ?? ""));
+    const whyUnrecorded = outcome?.story?.recording ? "" : (outcome?.replay ?? "");
+    say(this.#replayNote, this.investigation.recording ? "Recording your variables…" : whyUnrecorded);
     // The recorded line numbers are valid only for the files as they were in the run.
     const recording = test.filesChanged ? undefined : outcome?.story?.recording;
     const isLoaded = recording === this.#stepper.recording;

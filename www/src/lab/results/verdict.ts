@@ -64,13 +64,19 @@ export function resultsOf(run: Outcome, original = run): Result[] {
   const isNew = harm && !original.line.includes(harm) && !(original.finding && harm.includes(original.finding.text));
   if (isNew && (course === "passed" || run === original)) detail = `${detail} ${sentences(harm)}`.trim();
   const notes = run.unread ? [{ label: "Note", headline: "", detail: sentences(run.unread) }] : [];
-  if (course !== "passed") return headline || detail ? [{ label, headline, detail }, ...notes] : notes;
+  const cause = headline || detail ? [{ label, headline, detail }] : [];
+  if (course !== "passed") return [...otherFailure(run), ...cause, ...notes];
   if (label === "Suspected") detail = `${detail} No harm was observed.`.trim();
   return [
     { source: "Course test", label: "Passes", headline: "", detail: "" },
     { source: "Lab check", label, headline, detail },
     ...notes,
   ];
+}
+
+/** Returns the line that says that the failure above it is a replay's, if the run had failed in another way. */
+function otherFailure({ replay, story }: Outcome): Result[] {
+  return replay && story?.recording ? [{ label: "Replay", headline: "", detail: sentences(replay) }] : [];
 }
 
 /** Reports whether the diagnosis names the recorded holder of a lock. */

@@ -9,6 +9,7 @@ import type {
   Change,
   CrashReport,
   Declaration,
+  Failure,
   Field,
   Finding,
   RunRequest,
@@ -104,8 +105,10 @@ export interface Outcome {
   unread?: string;
   /** True once the run has been replayed for a recording, or if it cannot be replayed. */
   located?: boolean;
-  /** Why the run could not be recorded. */
+  /** Why the run could not be recorded or, with a recording, that the replay failed in another way than the run. */
   replay?: string;
+  /** What a replay needs to tell whether it fails in the same way. */
+  original?: Failure;
 }
 
 /** The student's code in a gap. */
@@ -301,6 +304,7 @@ export class Program {
   ): Promise<Partial<Outcome>> {
     const how: RunRequest = changes ? { changes: [...changes] } : hasProblem(run) ? { mode: "complete" } : {};
     if (run.declaration) how.declaration = run.declaration;
+    if (run.original) how.original = run.original;
     const end = await this.#start(
       { test: run.test, seed: String(run.seed), story: true, record: true, until, ...how },
       signal,
@@ -318,10 +322,11 @@ export class Program {
       return notRecorded("the replay of this seed went differently");
     if (!hasProblem(run)) return { story: again.story! };
     if (run.beyond && again.finding?.rule !== run.finding?.rule) return notRecorded("the replay had another finding");
-    const { line, report, story, diagnosis, finding, also, stacks, kind } = again;
+    const { line, report, story, diagnosis, finding, also, stacks, kind, replay } = again;
     const harm = again.harm ?? (run.beyond ? run.harm : undefined); // a second, aimed run may have shown it
     const [code, output] = [recording.code ?? again.code, join(end.output, end.errors)];
-    return { line, report, story, diagnosis, finding, also, stacks, kind, harm, code, output } as Partial<Outcome>;
+    const explanation = { line, report, story, diagnosis, finding, also, stacks, kind, replay, harm, code, output };
+    return explanation as Partial<Outcome>;
   }
 
   /**
@@ -440,6 +445,8 @@ function describe(result: TestResult, complete: boolean): Partial<Outcome> & Pic
     ...(result.warnings && { warnings: result.warnings }),
     ...(result.trials && { trials: result.trials }),
     ...(failure?.harm && { harm: failure.harm }),
+    ...(failure?.replay && { replay: failure.replay }),
+    ...(result.failure && { original: withoutExplanation(result.failure) }),
     ...(failure?.unread && { unread: failure.unread }),
     ...(failure?.diagnosis && { diagnosis: failure.diagnosis }),
     ...(failure?.finding && { finding: failure.finding }),
@@ -448,6 +455,10 @@ function describe(result: TestResult, complete: boolean): Partial<Outcome> & Pic
     ...(failure?.code && { code: failure.code }),
     ...(failure && result.service && !breaksRaft(failure.finding) && { kind: failure.kind }),
   };
+}
+
+function withoutExplanation({ kind, message, at, code }: Failure): Failure {
+  return { kind, message: firstLine(message), at, ...(code && { code }) };
 }
 
 interface Exit {
