@@ -31,6 +31,7 @@ var consequences = []struct {
 		AcknowledgedLost, LogWentBack, AppliedUncommitted, CommitUnchecked, CommitWithoutMajority, OldTermCommit}},
 	{applyFailures, []Rule{StateMachineSafety, AppliedTwice, AppliedGap, AppliedNotRestored, SnapshotRollback,
 		SnapshotContent, SnapshotLost}},
+	{[]Kind{NoLeader, Unstable}, []Rule{TermWentBack}},
 	{[]Kind{NoAgreement, BadState, UnexpectedCommit}, []Rule{StartUnwritten}},
 }
 
@@ -138,11 +139,28 @@ func (o *Observer) brokenRule(kind Kind) *Finding {
 	})
 }
 
-// damageToLogs returns a certain violation that can lose a committed entry, if the test has failed for lack of an
-// agreement. Logs and commit indexes that contradict each other can stall any later step, so the violation says more
-// than the step.
-func (o *Observer) damageToLogs(kind Kind) *Finding {
-	if f := o.brokenRule(LostCommand); kind == NoAgreement && f != nil && f.Certain {
+// startsAtTwoLeaders reports whether a failure is explained as one of two leaders in a term. That is so for any broken
+// rule, whichever was violated first. It is also so for a stall, because leaders that depose each other leave none.
+func (o *Observer) startsAtTwoLeaders(kind Kind) bool {
+	bothClaimed := slices.ContainsFunc(o.findings, func(f Finding) bool { return f.Rule == TwoLeadersInTerm })
+	if !hasSteps(kind) {
+		return kind == RuleBroken && bothClaimed
+	}
+	// The test may never ask both leaders. A sender of AppendEntries without a majority counts only with a certain
+	// violation that led to it, because some correct followers forward entries.
+	cause, k := o.brokenRule(TwoLeaders), o.leaderChecker
+	return bothClaimed || cause != nil && (k.hadTwoLeaders && cause.provable || k.hadUnelectedLeader && cause.Certain)
+}
+
+// certainCause is like brokenRule, but returns only a certain violation. If the test has waited for an
+// agreement, that includes any violation that can lose a committed entry: logs and commit indexes that contradict each
+// other can stall any later step, so the violation says more than the step.
+func (o *Observer) certainCause(kind Kind) *Finding {
+	if f := o.brokenRule(kind); f != nil && f.Certain {
+		return f
+	}
+	waitedForAgreement := slices.Contains([]Kind{NoAgreement, Stalled, Timeout}, kind)
+	if f := o.brokenRule(LostCommand); waitedForAgreement && f != nil && f.Certain {
 		return f
 	}
 	return nil

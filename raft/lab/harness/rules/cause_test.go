@@ -2,6 +2,7 @@ package rules
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -44,6 +45,75 @@ func TestUnsavedVoteExplainsTwoLeadersAfterARestart(t *testing.T) {
 			if got := causeOf(p.Explain(kind)); got != want {
 				t.Errorf("%q: the cause is %q, want %q", kind, got, want)
 			}
+		}
+	})
+}
+
+func TestTwoLeadersComeBeforeAnyStall(t *testing.T) {
+	for _, how := range []string{"claim", "send", "lose"} {
+		inScenario(t, func(t *testing.T, p *scenario) {
+			p.connectAll()
+			for _, id := range []int{0, 2} {
+				p.save(id)
+				p.rpc(id, 1, "RequestVote", voteArgs{1, id, 0, 0}, &voteReply{1, true})
+				if how == "claim" {
+					p.GetStateReturned(id, 1, 1, true)
+				} else if how == "send" || id == 0 {
+					p.rpc(id, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
+				}
+			}
+			time.Sleep(time.Minute)
+			p.Stop()
+			for _, kind := range stalls {
+				d := p.Explain(kind).Diagnosis
+				if startsAtVote := d != nil && d.Rule == DoubleVote; startsAtVote != (how != "lose") {
+					t.Errorf("%s, %q: the diagnosis is %+v", how, kind, d)
+				}
+			}
+		})
+	}
+}
+
+// Before any election has confirmed the meaning of votes, and with two kinds of RequestVote, no violation is certain.
+func TestGetStateIsNotBlamedAfterTwoLeaders(t *testing.T) {
+	for _, knowsVotes := range []bool{true, false} {
+		inScenario(t, func(t *testing.T, p *scenario) {
+			p.confirmed = assumeGetState
+			if !knowsVotes {
+				p.abandon(assumeVotes)
+			}
+			p.connectAll()
+			for _, id := range []int{0, 2} {
+				p.save(id)
+				p.rpc(id, 1, "RequestVote", voteArgs{1, id, 0, 0}, &voteReply{1, true})
+			}
+			for range 30 {
+				time.Sleep(100 * time.Millisecond)
+				p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
+				p.rpc(2, 0, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
+				time.Sleep(time.Millisecond)
+				p.GetStateReturned(0, 1, 1, false)
+				p.GetStateReturned(2, 1, 1, false)
+			}
+			p.Stop()
+			want := map[bool]string{true: "voted twice", false: "and so had server 0"}[knowsVotes]
+			if d := p.Explain(NoLeader).Diagnosis; d == nil || !strings.Contains(d.Text, want) {
+				t.Errorf("want %q, got %+v", want, d)
+			}
+		})
+	}
+}
+
+func TestTermThatDecreasedExplainsALackOfLeaders(t *testing.T) {
+	inScenario(t, func(t *testing.T, p *scenario) {
+		p.connectAll()
+		p.rpc(0, 1, "AppendEntries", appendArgs{Term: 5}, &appendReply{5, true})
+		time.Sleep(time.Second)
+		p.elect(1, 2)
+		time.Sleep(2 * time.Second)
+		p.Stop()
+		if d := p.Explain(NoLeader).Diagnosis; d == nil || d.Rule != TermWentBack {
+			t.Errorf("the diagnosis is %+v", d)
 		}
 	})
 }

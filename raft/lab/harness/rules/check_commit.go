@@ -19,6 +19,8 @@ type commitChecker struct {
 type commitState struct {
 	received *call // the first request with the highest leaderCommit that the server has received
 	diverged bool  // the server's service has rejected a command or snapshot, and ignores the Raft's log
+	// gap is the first index that the server applied too early. Some testers go on after it, and fail only later.
+	gap *Finding
 	// The remaining fields apply while the server is leader.
 	firstUnsaved int // the first index that Start returned and that is not persisted yet, or 0
 	// oldTermCommits holds OldTermCommit findings that are delayed until virtual time advances. If the leader meanwhile
@@ -106,9 +108,16 @@ func (k *commitChecker) onMessage(s *server) {
 	}
 }
 
+const outOfOrder = "applied index %d out of order; its service was at index %d"
+
 // onApplied checks that s had enough information to know that the applied index is committed, and that the command
 // belongs at that index.
 func (k *commitChecker) onApplied(s *server, index int, cmd any) {
+	// After a restart, only the tester knows where the service resumes.
+	knowsPrevious := s.starts == 1 || s.appliedAt > s.startedAt
+	if state := &k.states[s.id]; state.gap == nil && knowsPrevious && index > s.lastApplied+1 {
+		state.gap = new(k.draft(AppliedGap, assumeNothing, s.id, outOfOrder, index, s.lastApplied))
+	}
 	if index <= max(s.knows.commit, s.storage.snapshotIndex) {
 		k.checkCommitted(s, index)
 	} else {
@@ -214,6 +223,8 @@ func (k *commitChecker) onBadApply(s *server, kind Kind, index, previous int) {
 	case kind == ApplyOrder && index > 1 && lacksSnapshot:
 		report(SnapshotLost, "resumed at index %d after a restart, but its service found no snapshot; "+
 			"its last Save did not have the snapshot up to index %d", index, s.storage.snapshotIndex)
+	case kind == ApplyOrder && k.states[s.id].gap != nil:
+		k.add(*k.states[s.id].gap)
 	case kind == ApplyDiffers:
 		k.findContestedSince(index)
 		k.checkConflictKept(s, index)
@@ -223,10 +234,10 @@ func (k *commitChecker) onBadApply(s *server, kind Kind, index, previous int) {
 	case last == snapshotApplied && index < previous:
 		report(SnapshotRollback, "applied a stale snapshot up to index %d; it had already applied index %d",
 			index, previous)
-	case index <= previous && index > 0:
+	case index <= previous && k.mayHaveHad(s, index):
 		report(AppliedTwice, "applied index %d%s; it had already applied index %d", index, k.again(s, index), previous)
 	default:
-		report(AppliedGap, "applied index %d out of order; its service was at index %d", index, previous)
+		report(AppliedGap, outOfOrder, index, previous)
 	}
 }
 
@@ -238,6 +249,16 @@ func (k *commitChecker) again(s *server, index int) string {
 		return ""
 	}
 	return " again"
+}
+
+// mayHaveHad reports whether the service of s may have had an index before s applied it just now: as a command since
+// its start, from a snapshot, or in an event that is no longer kept.
+func (k *commitChecker) mayHaveHad(s *server, index int) bool {
+	isOwnOrStart := func(e *event) bool {
+		return int(e.server) == s.id && (e.kind == restarted || e.kind == applied && e.index == index)
+	}
+	earlier := k.events.lastBefore(k.events.lastBefore(k.events.next, isOwnOrStart), isOwnOrStart)
+	return earlier < 0 || k.events.at(earlier).kind == applied || index <= s.storage.snapshotIndex
 }
 
 // findContestedSince sets contestedSince for an index at which servers have applied different commands.

@@ -59,6 +59,7 @@
 //	clients.go               client operations in a timeline
 //	recorded.go              the student's own variables and lines in a timeline, from package record
 //	recorded_roles.go        which of the student's variables are those of Figure 2
+//	recorded_state.go        which one says whether a server leads
 //	recorded_indexes.go      the indexes in those variables
 //	recorded_search.go       finding executions and writes
 //	recorded_conditions.go   the conditions that guarded a line, or kept it from running

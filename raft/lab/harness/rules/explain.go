@@ -37,11 +37,10 @@ func (o *Observer) Explain(kind Kind) Explanation {
 	})
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if kind == RuleBroken &&
-		slices.ContainsFunc(o.findings, func(f Finding) bool { return f.Rule == TwoLeadersInTerm }) {
-		kind = TwoLeaders // explain the two leaders, whichever rule was violated first
+	if o.startsAtTwoLeaders(kind) {
+		kind = TwoLeaders
 	}
-	o.failure, o.diagnosis = kind, cmp.Or(o.brokenRule(kind), o.damageToLogs(kind), stall, unfinished)
+	o.failure, o.diagnosis = kind, cmp.Or(o.certainCause(kind), o.brokenRule(kind), stall, unfinished)
 	main := o.cause(kind, o.isPlausible)
 	e := Explanation{Diagnosis: o.diagnosis, Finding: main, Trace: o.diagram(nil), Timeline: o.timeline(main, maxShown)}
 	if r := e.Timeline.Recording; r != nil && cmp.Or(r.builder.lock, r.builder.submit) != nil {

@@ -16,6 +16,9 @@ import (
 // stalls lists the failures in which a test waited in vain.
 var stalls = []Kind{NoLeader, NoAgreement, Stalled, Timeout, Unstable}
 
+// hasSteps reports whether a missing step can explain a kind of failure. Needless elections also send too many RPCs.
+func hasSteps(kind Kind) bool { return slices.Contains(stalls, kind) || kind == TooManyRPCs }
+
 // A progress examines the events since the test last changed the network or the set of running servers.
 type progress struct {
 	*cluster
@@ -46,7 +49,7 @@ func changesCluster(e event) bool {
 
 // firstMissingStep returns the diagnosis of a stall, or nil if the messages show no missing step or there is no stall.
 func (p *progress) firstMissingStep(kind Kind) *Finding {
-	if !slices.Contains(stalls, kind) && kind != TooManyRPCs {
+	if !hasSteps(kind) {
 		return nil
 	}
 	hadTime := p.now-p.since >= reactionTime || p.isFlooded()

@@ -241,6 +241,81 @@ func TestAgainIsSaidOnlyOfARepeatedApply(t *testing.T) {
 	}
 }
 
+// Some testers go on after an index that came too early.
+func TestEntriesInAnyOrderWereNotAppliedTwice(t *testing.T) {
+	for _, restarts := range []bool{false, true} {
+		for _, order := range [][]int{{3, 1}, {3, 1, 2}, {1, 3, 2}, {1, 4, 3, 2}, {1, 3, 2, 4}} {
+			inScenario(t, func(t *testing.T, p *scenario) {
+				if restarts {
+					p.Applied(0, 1, 1, 101)
+					p.restart(0)
+				}
+				for _, index := range order {
+					time.Sleep(time.Millisecond)
+					p.Applied(0, p.servers[0].incarnation, index, 100+index)
+				}
+				p.BadApply(0, ApplyOrder, order[len(order)-1], order[len(order)-2])
+				if rule := causeOf(p.Explain(ApplyOrder)); rule != AppliedGap {
+					t.Errorf("%v, restarts: %t: the cause is %q", order, restarts, rule)
+				}
+			})
+		}
+	}
+}
+
+func TestKeptTermIsNamedUnlessTheServerMayIgnoreTheRequest(t *testing.T) {
+	type flaggedArgs struct {
+		Term, LastLogIndex, LastLogTerm int
+		Trial                           bool
+	}
+	ask := func(p *scenario, from, term, replyTerm int) {
+		p.rpc(from, 1-from, "RequestVote", voteArgs{term, from, 0, 0}, &voteReply{Term: replyTerm})
+	}
+	refuse := func(p *scenario) { ask(p, 0, 9, 0) }
+	campaign := func(term int) func(*scenario) { return func(p *scenario) { ask(p, 1, term, 0) } }
+	for name, c := range map[string]struct {
+		first, then func(*scenario)
+		isNamed     bool
+	}{
+		"campaigns in a lower term": {refuse, campaign(4), true},
+		"campaigns in that term":    {refuse, campaign(9), true},
+		"replies with a lower term": {refuse, func(p *scenario) { ask(p, 0, 10, 3) }, true},
+		"campaigns in the next":     {refuse, campaign(10), false},
+		"resends an old request":    {refuse, campaign(3), false},
+		"replies before it adopts":  {func(p *scenario) { ask(p, 0, 9, 3) }, func(p *scenario) { ask(p, 0, 10, 9) }, false},
+		"has just followed a leader": {func(p *scenario) {
+			p.rpc(2, 1, "AppendEntries", appendArgs{Term: 3}, &appendReply{3, true})
+			p.SetConnected(2, false)
+			refuse(p)
+		}, campaign(4), false},
+		"gets a pre-vote": {func(p *scenario) {
+			p.rpc(0, 1, "PreVote", voteArgs{Term: 9}, &voteReply{Term: 3})
+		}, campaign(4), false},
+		"gets a pre-vote by a flag": {func(p *scenario) {
+			p.rpc(0, 1, "RequestVote", flaggedArgs{Term: 9, Trial: true}, &voteReply{Term: 3})
+		}, campaign(4), false},
+		"has pre-votes, and refuses a real one": {func(p *scenario) {
+			p.rpc(0, 2, "PreVote", voteArgs{Term: 9}, &voteReply{8, true})
+			refuse(p)
+		}, campaign(4), true},
+	} {
+		inScenario(t, func(t *testing.T, p *scenario) {
+			p.connectAll()
+			p.start(1, 1, 2) // server 1 has the better log
+			ask(p, 1, 3, 0)
+			p.connectAll()
+			c.first(p)
+			time.Sleep(time.Second)
+			c.then(p)
+			p.Stop()
+			d := p.newProgress().firstMissingStep(NoLeader)
+			if isNamed := d != nil && strings.Contains(d.Text, "its vote in the higher term 9"); isNamed != c.isNamed {
+				t.Errorf("a server that %s: %+v", name, d)
+			}
+		})
+	}
+}
+
 func TestCommitOfAnOldTermsEntryOutweighsALaterStall(t *testing.T) {
 	inScenario(t, func(t *testing.T, p *scenario) {
 		p.connectAll()
@@ -253,8 +328,10 @@ func TestCommitOfAnOldTermsEntryOutweighsALaterStall(t *testing.T) {
 		p.start(0, 2, 2)
 		time.Sleep(2 * time.Second)
 		p.Stop()
-		if d := p.Explain(NoAgreement).Diagnosis; d == nil || d.Rule != OldTermCommit {
-			t.Errorf("%+v", d)
+		for _, kind := range []Kind{NoAgreement, Stalled, Timeout} {
+			if d := p.Explain(kind).Diagnosis; d == nil || d.Rule != OldTermCommit {
+				t.Errorf("%q: %+v", kind, d)
+			}
 		}
 	})
 }

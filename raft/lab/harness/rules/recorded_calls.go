@@ -55,34 +55,6 @@ func (q *chainBuilder) addWaitingHeartbeat(at time.Duration) {
 	}
 }
 
-// addWaitingCounter adds the line at which the function that counts votes waited for a channel, if the event's reply
-// was sent on a channel and did not wake it up. It reports whether there is such a line. leads selects the lines that
-// take office.
-func (q *chainBuilder) addWaitingCounter(leads siteFilter) bool {
-	if !slices.ContainsFunc(q.ranFor(q.event), func(e *record.Execution) bool { return e.Sends }) {
-		return false
-	}
-	ran := q.ranBetween(q.event.at-reactionTime, q.event.at+maxTakeOverTime)
-	toOffice := leadingTo(leads)
-	counts := func(s *record.Site) bool {
-		_, found := toOffice[s]
-		return found
-	}
-	receive := lastOf(ran, func(s *record.Site) bool {
-		return strings.Contains(s.Text, "<-") && !s.Sends && s.InFunction(counts) != nil
-	})
-	if receive == nil || receive.Seq > q.event.mark.Seq {
-		return false
-	}
-	wentOn := slices.ContainsFunc(ran, func(e *record.Execution) bool {
-		return e.Seq > q.event.mark.Seq && e.Func == receive.Func && e.Position > receive.Position
-	})
-	if !wentOn {
-		q.add(receive.Line, "waited here, although other replies had arrived").isPlace = true
-	}
-	return !wentOn
-}
-
 // isOfAwaitedGroup reports whether an event's goroutine was started by one that went on to wait for a sync.WaitGroup.
 func isOfAwaitedGroup(e *event) bool {
 	origin := e.mark.Step.Origin

@@ -170,12 +170,14 @@ func (b *recordingBuilder) dependsOn(condition *record.Value, r role) bool {
 		})
 }
 
+var comparisons = []string{"==", "!=", "<", "<=", ">", ">="}
+
 // conditionText describes how a condition was decided, as in "`a > b` was false (3 > 3)".
 func (b *recordingBuilder) conditionText(condition *record.Value) string {
 	var clauses []string
 	for _, v := range decisive(condition) {
 		text := fmt.Sprintf("`%s` was %s", v.Text, b.recorded.TextOf(v))
-		if slices.Contains([]string{"==", "!=", "<", "<=", ">", ">="}, v.Kind) {
+		if slices.Contains(comparisons, v.Kind) {
 			text += " (" + b.comparisonText(v) + ")"
 		}
 		if v.Line > v.Site.Line {

@@ -22,7 +22,9 @@ func queriesOf(rule Rule) []query {
 		return []query{accepted(termVar), lastWrite(termVar)}
 	case StaleLogVote, LogNotChecked:
 		return []query{misstatedLog, accepted(logVar)}
-	case TermNotAdopted, TermWentBack, ElectionInOldTerm:
+	case TermNotAdopted:
+		return []query{keptTerm}
+	case TermWentBack, ElectionInOldTerm:
 		return []query{handling(termVar), lastWrite(termVar)}
 	case ElectedWithoutMajority, VotesOfOtherTerms, VoteCountedTwice, TwoLeadersInTerm, StaysLeader:
 		return []query{tookOffice}
@@ -49,7 +51,7 @@ func queriesOf(rule Rule) []query {
 	case AppliedUncommitted, CommitUnchecked, OldTermCommit, CommitWithoutMajority:
 		return []query{lastWrite(commitVar), applier}
 	case AppliedGap:
-		return []query{behindSinceRestart, applier}
+		return []query{behindSinceRestart, overtaken, applier}
 	case SnapshotRollback, SnapshotContent:
 		return []query{lastWrite(snapshotVar), applier}
 	case TooManyHeartbeats:
@@ -230,7 +232,7 @@ func (q *chainBuilder) whyIdle(ran []*record.Execution, target siteFilter, due *
 	uncalled := q.newChain(q.offender, q.before)
 	head := uncalled.addUncalled(target)
 	wasNotStarted := head != nil && loops[head.Func]
-	isLeadersLoop := due != nil && q.isWriteOf(stateVar)(due) // an election may have to start it, rather than Make
+	isLeadersLoop := due != nil && q.isWriteOf(q.officeVar())(due) // an election may have to start it, not Make
 	if wasNotStarted && !isLeadersLoop && len(q.offender.Variables) > 0 {
 		q.addEnd(firstValue(q.offender.Variables[0].Last).Step, ", and did not start "+head.Name())
 	}

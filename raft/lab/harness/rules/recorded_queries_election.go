@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -12,7 +13,7 @@ import (
 
 // tookOffice asks why the server acted as leader: because it had made itself leader, or although it had not.
 func tookOffice(q *chainBuilder) {
-	state, term := q.valueAt(q.event.server, stateVar, q.before), q.valueAt(q.event.server, termVar, q.before)
+	state, term := q.valueAt(q.event.server, q.officeVar(), q.before), q.valueAt(q.event.server, termVar, q.before)
 	changedAfterTerm := state != nil && term != nil && state.Seq > term.Step.End
 	if changedAfterTerm && !isFollower(state) {
 		q.addGuard(state.Execution())
@@ -24,7 +25,7 @@ func tookOffice(q *chainBuilder) {
 	case started:
 		resultOf("Start")(q)
 	case sent:
-		q.addGuard(q.event.mark.Message.Execution(), stateVar)
+		q.addGuard(q.event.mark.Message.Execution(), q.officeVar())
 		sendingLoop(q)
 	default:
 		resultOf("GetState")(q)
@@ -32,21 +33,58 @@ func tookOffice(q *chainBuilder) {
 	q.addWrite(term)
 }
 
+// tookOfficeThen is tookOffice for a stall, which has gone on after the event.
+func tookOfficeThen(q *chainBuilder) {
+	q.before = endOf(q.event.mark)
+	tookOffice(q)
+}
+
 // notElected asks why a candidate with enough votes did not become leader, or did not act as one.
 func notElected(q *chainBuilder) {
-	setters := leadingTo(assigns(q.roles[stateVar]))
-	leads := func(s *record.Site) bool {
-		_, sets := setters[s]
-		return sets && s.Has(meansLeader)
-	}
+	leads := q.takesOffice()
 	ran := q.ranBetween(q.event.at-handOver, q.event.at+maxTakeOverTime)
 	if lastOf(ran, leads) != nil {
 		notSending(q.event.at + reactionTime)(q)
 		return
 	}
-	if !q.addWaitingCounter(leads) && !q.addBlocker(q.ranFor(q.event), leads) && !q.addBlocker(ran, leads) {
-		q.whyUnchanged(stateVar, q.event)
+	// A count from before this vote was right to find no majority.
+	ran = slices.DeleteFunc(ran, func(e *record.Execution) bool { return e.Seq <= q.event.mark.Seq })
+	if !q.addBlocker(q.ranFor(q.event), leads) && !q.addBlocker(ran, leads) {
+		q.whyUnchanged(q.officeVar(), q.event)
 	}
+}
+
+// takesOffice selects the statements with which a server makes itself leader.
+func (b *recordingBuilder) takesOffice() siteFilter {
+	setters := leadingTo(assigns(b.roles[b.officeVar()]))
+	passesOwnID := func(o *record.Operand) bool { return isOwnID(o) && (o.Parent == nil || o.Parent.Kind == record.Call) }
+	return func(s *record.Site) bool {
+		distance, sets := setters[s]
+		if b.officeVar() == leaderVar { // many lines use the own ID, so only the write itself or its setter counts
+			return sets && distance <= 1 && s.Has(passesOwnID)
+		}
+		return sets && s.Has(meansLeader)
+	}
+}
+
+// keptTerm asks why the server did not adopt a term. If it refused a vote, the answer is the first condition that
+// skipped a write. The lines behind that condition are left out, because they usually compare the logs correctly.
+func keptTerm(q *chainBuilder) {
+	term, ran := q.valueAt(q.event.server, termVar, endOf(q.event.mark)), q.ranFor(q.event)
+	writes, elections := leadingTo(assigns(q.roles[termVar])), leadingTo(q.sends(requestVote))
+	i := slices.IndexFunc(ran, func(e *record.Execution) bool {
+		// If a loop handles the request, the ticker may have skipped an election meanwhile.
+		return e.IsDecision() && skippedBy(e.Decision(), writes) != nil && skippedBy(e.Decision(), elections) == nil
+	})
+	isRefusal := q.event.is(handled, requestVote) && !q.event.reply.yes
+	if !isRefusal || term == nil || term.Int >= q.event.args.term || i < 0 {
+		handling(termVar)(q)
+		lastWrite(termVar)(q)
+		return
+	}
+	stayed := fmt.Sprintf(", so %s stayed %s", term.Variable.Name, valueText(term))
+	q.add(ran[i].Line, q.statementText(ran[i])+stayed).isPlace = true
+	q.add(lastOuterLine(q.event.mark.Step), "reached this line"+q.whileHandling(q.event.mark.Step)).isPlace = true
 }
 
 // meansLeader reports whether an operand is the constant for a leader, which has that name or is used by GetState.
@@ -62,7 +100,7 @@ func meansLeader(o *record.Operand) bool {
 func campaigned(q *chainBuilder) {
 	q.addGuard(q.event.mark.Message.Execution(), timerVar)
 	sendingLoop(q)
-	q.addGuard(q.event.mark.Message.Execution(), stateVar)
+	q.addGuard(q.event.mark.Message.Execution(), q.officeVar())
 }
 
 // timedOut asks why the event, an accepted request, did not prevent an election.
@@ -101,7 +139,7 @@ func notSending(until time.Duration) query {
 		if len(ran) > 0 {
 			q.before = ran[len(ran)-1].Seq
 		}
-		q.whyIdle(ran, q.sends(appendEntries), named(q.offender, q.roles[stateVar]).Before(q.before))
+		q.whyIdle(ran, q.sends(appendEntries), named(q.offender, q.roles[q.officeVar()]).Before(q.before))
 	}
 }
 

@@ -140,21 +140,75 @@ func applier(q *chainBuilder) {
 	}
 }
 
+// overtaken asks whether the goroutine that applied the event's index has overtaken one with a lower index.
+// Several senders alone prove nothing, because they may take turns under a lock.
+func overtaken(q *chainBuilder) {
+	message := q.sendOf(q.event)
+	if q.event.kind != applied || message == nil {
+		return
+	}
+	send := message.Ref.Execution()
+	ran, start := q.ranBetween(send.At-longWait, q.event.at+handOver), send.Step.Origin
+	senders := map[record.ID]bool{}
+	for _, e := range ran {
+		if applyMessage(e) != nil {
+			senders[goroutineOf(e)] = true
+		}
+	}
+	// The other goroutine has either not sent anything yet, or its message was ready.
+	isEarlierSibling := func(e *record.Execution) bool {
+		return start != nil && e.Site == start.Site && e.ID < start.ID && send.At-e.At < 2*handOver && !senders[e.ID]
+	}
+	missing := q.firstMissingIndex()
+	hasMissing := func(e *record.Execution) bool {
+		return slices.ContainsFunc(e.Values(), func(v *record.Value) bool { return isApplyMsgFor(v, missing) })
+	}
+	if !slices.ContainsFunc(ran, isEarlierSibling) && (len(senders) < 2 || !slices.ContainsFunc(ran, hasMissing)) {
+		return
+	}
+	const several = "one of several goroutines that send on applyCh, in no fixed order"
+	if start != nil && q.whileHandling(send.Step) == "" {
+		q.add(*start, "started "+several).isPlace = true
+	} else { // the goroutine exists for an RPC, so the line that started it is right
+		q.add(send.Line, fmt.Sprintf("sent index %d from %s", q.event.index, several)).isPlace = true
+	}
+}
+
+// firstMissingIndex returns the index that was due when the server applied the event's.
+func (q *chainBuilder) firstMissingIndex() int {
+	if previous := q.evidence[0]; len(q.evidence) > 1 {
+		return previous.index + 1
+	}
+	return 1
+}
+
+// goroutineOf identifies the goroutine of an execution, by the go statement or the RPC that started it.
+func goroutineOf(e *record.Execution) record.ID { return outermostCall(e).CalledBy }
+
 // sendOf returns the ApplyMsg of an event in which a server applied something, or nil.
 func (b *recordingBuilder) sendOf(apply *event) *record.Value {
 	server := b.server(int(apply.server))
 	for e := range record.Executions(apply.mark.Seq) {
-		if e.Step.Server != server || applyMessage(e) == nil {
+		if e.Step.Server != server {
 			continue
 		}
-		for _, name := range []string{"CommandIndex", "Index", "SnapshotIndex"} {
-			index := reflect.ValueOf(applyMessage(e).Data).FieldByName(name)
-			if index.CanInt() && index.Int() == int64(apply.index) {
-				return applyMessage(e)
-			}
+		if message := applyMessage(e); message != nil && isApplyMsgFor(message, apply.index) {
+			return message
 		}
 	}
 	return nil
+}
+
+// isApplyMsgFor reports whether a value is an ApplyMsg with the command or the snapshot for an index.
+func isApplyMsgFor(v *record.Value, index int) bool {
+	message := reflect.ValueOf(v.Data)
+	if message.Kind() != reflect.Struct || message.Type().Name() != "ApplyMsg" {
+		return false
+	}
+	return slices.ContainsFunc([]string{"CommandIndex", "Index", "SnapshotIndex"}, func(name string) bool {
+		field := message.FieldByName(name)
+		return field.CanInt() && field.Int() == int64(index)
+	})
 }
 
 // appliesCommands selects the statements that build an ApplyMsg for a command.

@@ -25,6 +25,7 @@ const (
 	matchVar
 	snapshotVar // the snapshot's last index
 	timerVar
+	leaderVar // the leader's ID, if GetState reads it; its values say nothing about followers and candidates
 	roleCount
 )
 
@@ -226,68 +227,6 @@ func (b *recordingBuilder) findByValue(all []*record.Variable) {
 			return isNumber(v) && v.Last.Int == b.events.at(i).index && b.stepWrites(v.Last.Step, logVar)
 		}, all...)
 	}
-}
-
-// findState finds the variable from which GetState tells whether the server is leader, and the meanings of its values.
-func (b *recordingBuilder) findState(all []*record.Variable) {
-	if b.roles[termVar] == "" { // GetState also reads the term, which would be taken for the state
-		return
-	}
-	b.assign(stateVar, func(v *record.Variable) bool {
-		return hasChanged(v) && inGetState(func(o *record.Operand) bool { return o.Name == shortName(v.Name) }) &&
-			b.nameStates(v.Name)
-	}, all...)
-	b.assign(stateVar, func(v *record.Variable) bool { // with a bug, its values may not tell the roles apart
-		b.states = nil
-		name := shortName(v.Name)
-		if name == "me" || name == "dead" { // GetState may also compare leaderId with me, or call killed
-			return false
-		}
-		isCompared := func(o *record.Operand) bool { return o.Name == name && o.Parent != nil && o.Parent.Kind == "==" }
-		return slices.Contains([]string{"state", "role", "status"}, strings.ToLower(name)) || inGetState(isCompared)
-	}, all...)
-}
-
-// inGetState reports whether GetState, or a function that it calls, has a matching operand.
-func inGetState(matches func(*record.Operand) bool) bool {
-	for s := range leadingTo(func(s *record.Site) bool { return s.Has(matches) }) {
-		if s.Name() == "GetState" {
-			return true
-		}
-	}
-	return false
-}
-
-// nameStates fills in b.states with the value that a variable has after Make, and with its usual values while a server
-// sends each kind of request. It reports whether the variable tells any roles apart.
-func (b *recordingBuilder) nameStates(name string) bool {
-	b.states = map[string]string{}
-	for w := named(b.server(0), name).Before(endOfRun); w != nil && len(b.states) == 0; w = w.Previous {
-		if isInMake(w) {
-			b.states[w.Value] = "follower"
-		}
-	}
-	for i, rpc := range []rpcKind{requestVote, appendEntries} {
-		counts, usual := map[string]int{}, ""
-		for _, e := range b.history {
-			if !e.is(sent, rpc) {
-				continue
-			}
-			if w := named(b.server(int(e.server)), name).Before(e.mark.Seq); w != nil {
-				counts[w.Value]++
-				if counts[w.Value] > counts[usual] {
-					usual = w.Value
-				}
-			}
-		}
-		if b.states[usual] == "candidate" { // leaders have the same value
-			return false
-		}
-		if usual != "" && b.states[usual] == "" {
-			b.states[usual] = []string{"candidate", "leader"}[i]
-		}
-	}
-	return len(b.states) > 1
 }
 
 func named(s *record.Server, name string) *record.Variable {

@@ -89,7 +89,7 @@ func TestReportSaysWhatTheMessagesShowed(t *testing.T) {
 		{Mutant{Name: "weak-log-check", Test: "Rejoin2B", WantText: "> prevTerm` was false",
 			Patches: []Patch{{"follower.go", "rf.termAt(prev) != prevTerm", "rf.termAt(prev) > prevTerm"}}},
 			"AppendEntries"},
-		{Mutant{Name: "votes-read-in-order", Test: "ManyElections2A", WantText: "although other replies had arrived",
+		{Mutant{Name: "votes-read-in-order", Test: "ManyElections2A", WantText: "after a majority had voted",
 			Patches: []Patch{{"election.go", loop, readsInOrder}}}, "startElection"},
 		{Mutant{Name: "index-after-commit", Test: "ConcurrentStarts2B", WantText: "rf.commitIndex + 1",
 			Patches: []Patch{{"raft.go", "return rf.lastIndex(), rf.c", "return rf.commitIndex + 1, rf.c"}}}, "Start"},
