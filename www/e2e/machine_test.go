@@ -46,46 +46,40 @@ func TestMachineSurvivesItsLeaderAndAllTabs(t *testing.T) {
 	useList(back)
 	wantList(t, "abcd", back)
 
-	// On tabraft's own page, the state machine's panel shows the result of each tab, even of a tab that only observes.
 	other := r.openTab()
 	waitState(t, "a leader", gatherTimeout, func(s State) bool { return s.Leader != "" }, other)
-	other.front()
-	other.click(`[aria-controls="panel-tabraft-machine"]`)
-	// The page changes as results arrive, so a click at a position could miss.
-	other.eval(`for (const n of [0, 1, 1]) document.querySelectorAll("tabraft-machine .actions button")[n].click()`,
-		nil)
-	waitTrue(t, other, "both tabs to have 4 after 3 actions", gatherTimeout,
-		`[...document.querySelectorAll("tabraft-machine td")].map((cell) => cell.textContent).join() === "3,4,3,4"`)
+	useList(other)
+	other.eval(`list.dispatch("e")`, nil)
+	wantList(t, "abcde", back, other)
+	back.eval(`tabraft.putWhileOpen("closed", "yes")`, nil)
+	other.eval(`tabraft.putWhileOpen("open", "yes")`, nil)
 	back.close()
-	panelsAfterForcedCluster(t, other)
+	machineAfterForcedCluster(t, other)
 }
 
-// A forced cluster has one new server, in the same page. Its name differs, except once in 512 times.
-func panelsAfterForcedCluster(t *testing.T, tb *tab) {
+// A forced cluster has one new server, in the same page, which keeps the page's machine and keys.
+func machineAfterForcedCluster(t *testing.T, tb *tab) {
 	oldID := tb.state().ID
 	waitTrue(t, tb, "the other servers to be given up", gatherTimeout, `tabraft.state().gone.length > 0`)
 	tb.eval("tabraft.found()", nil)
 	isNewLeader := func(s State) bool { return s.ID != oldID && s.Role == "leader" }
 	waitState(t, "a new leader", gatherTimeout, isNewLeader, tb)
-	name := tb.state().Name
-	waitTrue(t, tb, "the result of the new server, and no other", gatherTimeout, fmt.Sprintf(
-		`document.querySelector("tabraft-machine tbody").textContent === %q`, name+"34"))
-	waitTrue(t, tb, "the deletion of the other results", gatherTimeout, fmt.Sprintf(
-		`tabraft.entries().then((all) => Object.keys(all).join() === %q)`, "calculator/"+name))
+	tb.eval(`list.dispatch("f")`, nil)
+	wantList(t, "abcdef", tb)
+	waitTrue(t, tb, "only the key of the open page", gatherTimeout,
+		`tabraft.entries().then((all) => Object.keys(all).join() === "open")`)
 
+	tb.front()
 	tb.eval("tabraft.crash()", nil)
-	waitText(t, tb, "tabraft-machine", "This server has stopped", spreadTimeout)
-	// A click can arrive just before the buttons are hidden.
-	tb.eval(`document.querySelector("tabraft-machine .actions button").click()`, nil)
-	const answer = `document.querySelector("tabraft-machine [role=alert]").textContent`
-	waitTrue(t, tb, "a refusal", spreadTimeout, answer+` !== ""`)
+	waitTrue(t, tb, "a refusal", spreadTimeout, `list.dispatch("g").then(() => false, () => true)`)
 	tb.click(showMap)
 	waitText(t, tb, theMap, "Lost in the crash", spreadTimeout)
 	waitTrue(t, tb, "no count of keys", spreadTimeout,
 		`document.querySelector("tabraft-map .summary").textContent === ""`)
 	tb.eval("tabraft.restart()", nil)
 	waitText(t, tb, theMap, "1 key", gatherTimeout)
-	waitTrue(t, tb, "the refusal to be gone", spreadTimeout, answer+` === ""`)
+	tb.eval(`list.dispatch("h")`, nil)
+	wantList(t, "abcdefh", tb)
 }
 
 // Native servers store a state machine's data, although they do not have its reducer.

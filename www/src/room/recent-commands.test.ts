@@ -41,7 +41,7 @@ function entryOf(line: string, i: number): LogEntry {
 const everywhere = (text: string) => [text, text, text];
 
 test("Raft's own entries never push out a user's commands", async () => {
-  const internal = ["no-op", "client session opened", "new link", "a retry without effect", "update calculator/B = 1"];
+  const internal = ["no-op", "client session opened", "new link", "a retry without effect"];
   const tab = new Tab();
   tab.log = ["put x = 1"];
   for (let round = 0; round < 100; round++) {

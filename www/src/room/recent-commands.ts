@@ -3,7 +3,6 @@
 import type { LogEntry, LogWrite, Member, State } from "../client/api";
 import { maxCommands, type Mark, type ShownCommand } from "../pictures/ring-commands";
 import { isAway, membersOf } from "../ui/labels";
-import { resultKeyPrefix } from "./calculator";
 
 /** The log is searched backward, first in the entries that came with the state, and then in larger parts. */
 const firstPart = 8,
@@ -136,10 +135,8 @@ export class RecentCommands {
 
 export const recentCommands = new RecentCommands();
 
-/** Reports whether a user has asked for an entry. The calculator's results are written by the pages themselves. */
 function isWrite(entry: LogEntry): entry is WriteEntry {
-  const { write } = entry;
-  return write !== undefined && !(write.op === "update" && write.key.startsWith(resultKeyPrefix));
+  return entry.write !== undefined;
 }
 
 /** Keeps the first entry of each write. A server knows that another one is a retry only once it has applied it. */

@@ -3,7 +3,6 @@
 import { button, download, h, say } from "../../ui/dom";
 import { count } from "../../ui/labels";
 import { live } from "../live";
-import { readCalculator } from "./machine-panel";
 
 type Entries = Record<string, string>;
 
@@ -13,12 +12,6 @@ const maxKeys = 6,
 
 const shorten = (text: string) => (text.length > maxLength ? `${text.slice(0, maxLength)}…` : text);
 const valueOf = (entries: Entries, key: string) => (Object.hasOwn(entries, key) ? entries[key] : undefined);
-
-/** Returns the keys of a history, and its calculator if that was used. */
-export async function readVersion(id: string): Promise<Entries> {
-  const [entries, { seq, value }] = await Promise.all([live.api!.read(id), readCalculator(id)]);
-  return seq > 0 ? { "(calculator)": String(value), ...entries } : entries;
-}
 
 export function downloadVersion(id: string, entries: Entries): void {
   download(`${live.state!.room.name}-${id}.json`, JSON.stringify(entries, null, 2), "application/json");
@@ -68,7 +61,7 @@ export class ConflictDialog extends HTMLElement {
       shown = (this.#shown = JSON.stringify(conflicts));
     say(this.#error, "");
     this.#versions.replaceChildren(h("p", {}, "Comparing the versions…"));
-    const results = await Promise.all(ids.map((id) => readVersion(id).catch((error: Error) => error.message)));
+    const results = await Promise.all(ids.map((id) => live.api!.read(id).catch((error: Error) => error.message)));
     if (shown !== this.#shown) return;
     const all = results.filter((result) => typeof result !== "string");
     const differing = [...new Set(all.flatMap(Object.keys))]

@@ -7,7 +7,7 @@ import { live } from "../live";
 import { remember, remembered } from "../../client/web-storage";
 import { dismissNotice, isNoticeDismissed } from "../archive-notices";
 import { count, formatList, nameOf } from "../../ui/labels";
-import { downloadVersion, readVersion } from "./conflict-dialog";
+import { downloadVersion } from "./conflict-dialog";
 
 /** The localStorage key for the id of the server that was archived when this browser last restored another one. */
 const displacedKey = "tabraft.displaced";
@@ -99,7 +99,7 @@ export class ForceCluster extends HTMLElement {
   async #download(): Promise<void> {
     const id = this.#archiveId;
     try {
-      downloadVersion(id, await readVersion(id));
+      downloadVersion(id, await live.api!.read(id));
       say(this.#downloadError, "");
     } catch (error) {
       say(this.#downloadError, (error as Error).message);
