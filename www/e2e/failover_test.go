@@ -215,6 +215,8 @@ func TestClosingLeaderHandsOver(t *testing.T) {
 	next, _ := r.waitLeader(gatherTimeout, 3, left...)
 	release()
 	leader.close()
+	left[0].front()
+	left[0].click(`tabraft-tour [aria-label="End the tour"]`) // which tells of the election in place of the note
 	for _, tb := range left {
 		tb.front()
 		for _, text := range []string{gone + ", handed over leadership and went away. ",

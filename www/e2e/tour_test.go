@@ -64,12 +64,17 @@ func TestTourTellsACrashFromAClosedTab(t *testing.T) {
 	first.front()
 	waitText(t, first, tourStep, name+" has crashed. Press Restart in its tab.", leadTimeout)
 	first.click(`tabraft-ring .server[data-role="down"] .disc`)
-	waitText(t, first, "tabraft-details", "After a crash, press Restart", spreadTimeout)
+	waitText(t, first, "tabraft-details", "It has crashed. Press Restart", spreadTimeout)
 	wantReopen(false)
 
 	second.startClose()
 	waitText(t, first, tourStep, "Bring "+name+" back", leadTimeout)
 	wantReopen(true)
+	for _, part := range []string{tourStep, "tabraft-details"} {
+		if text := waitText(t, first, part, name, spreadTimeout); contains(text, "crash") {
+			t.Errorf("%s speaks of a crash after the tab was closed: %s", part, text)
+		}
+	}
 }
 
 func TestDetailsDropWhatIsNoLongerTrue(t *testing.T) {
@@ -186,7 +191,7 @@ func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 	successor, _ := c.waitLeader(leadTimeout, 3, survivors...)
 	for _, survivor := range survivors {
 		survivor.front()
-		waitText(t, survivor, tourStep, "Write again", spreadTimeout)
+		waitText(t, survivor, tourStep, "Watch the election", spreadTimeout)
 	}
 	// Another election would replace the replay, so the timeout is now longer than any wait of this test.
 	slowDown(t, 100, survivors)
@@ -248,11 +253,11 @@ func slowDown[T anyTab](t *testing.T, factor int, tabs []T) {
 // watchReplay opens the replay of the last election, steps through it, and returns to the room.
 func watchReplay[T visitorTab[T]](t *testing.T, tb T, closed, winner, voter string) {
 	t.Helper()
-	waitText(t, tb, "tabraft-election", "The last leader, "+closed+", went away. "+winner+" was elected",
-		spreadTimeout)
-	waitText(t, tb, "tabraft-election", "(2 of 3). Failover took", spreadTimeout)
-	wantOneButton(t, tb, "Replay the election")
-	tb.click("tabraft-tour button.replay")
+	waitText(t, tb, tourStep, "elected "+winner+" in place of "+closed, spreadTimeout)
+	waitTrue(t, tb, "no note that repeats the card", spreadTimeout,
+		`!document.querySelector("tabraft-election").checkVisibility()`)
+	waitText(t, tb, tourButton, "Replay the election", spreadTimeout)
+	tb.click(tourButton)
 	text := waitText(t, tb, "dialog.replay", "Messages between other servers are missing", spreadTimeout)
 	for _, sentence := range []string{
 		closed + " sends ", "The connection to " + closed + " closes", "in the order of their IDs",
@@ -274,6 +279,7 @@ func watchReplay[T visitorTab[T]](t *testing.T, tb T, closed, winner, voter stri
 	lookAtTour(t, tb, "4 replay in "+tb.state().Role)
 	tb.press(kb.Escape)
 	waitTrue(t, tb, "the room", spreadTimeout, `document.querySelector("dialog.replay") === null`)
+	waitText(t, tb, tourButton, "put shape circle", spreadTimeout)
 }
 
 func wantOneButton(t *testing.T, tb anyTab, label string) {

@@ -23,7 +23,6 @@ function after({ election, bear = {}, recordedBear, closedAt, news, voters = "BF
     id: "F",
     name: "Fox",
     leader: "O",
-    teaching: { slow: 1 },
     members: [member("Owl"), member("Fox"), ...(bear ? [{ ...member("Bear"), ...bear }] : [])],
     election: { term: 5, leader: "O", previous: "B", handover: false, votes: ["O", "F"], durationMs: 48, ...election },
   } as unknown as State;
@@ -80,19 +79,9 @@ test("a server that has missed the election does not blame it on a connection th
 });
 
 test("the time for which a server was cut off is not called the duration of the failover", async () => {
-  for (const [closedAt, electedAt, slow, isShown] of [
-    [30, 50_000, 1, true], // there was no majority for that long
-    [49_000, 50_000, 1, false], // this server was cut off
-    [30, 500, 1, false], // the winner was cut off
-    [undefined, 50_000, 1, false],
-    [undefined, 50_000, 50, true],
-  ] as const) {
-    const { state, record } = after({ election: { durationMs: 50_000 }, ...(closedAt && { closedAt }) });
-    state.teaching.slow = slow;
-    record.events.push({ ...record.events.at(-1)!, type: "AppendEntries", atMs: electedAt });
-    const { details } = (await new LastElection().follow(state, async () => record))!;
-    assert.equal(details.includes("Failover took 50.0 s"), isShown, `${closedAt}, ${electedAt}, ×${slow}`);
-  }
+  const details = async (durationMs: number) => (await summary({ closedAt: 30, election: { durationMs } }))!.details;
+  assert.match(await details(2000), /Failover took 2.0 s/);
+  assert.doesNotMatch(await details(2001), /took/);
 });
 
 test("a server that has missed a term does not say who led before the winner", async () => {

@@ -45,8 +45,6 @@ export class LastElection {
   #record: ElectionRecord | undefined;
   /** The server that has made the record. When another one replaces it in this page, a term can occur again. */
   #server = "";
-  /** The factor of slow motion when the record was read. */
-  #slow = 1;
 
   /** Returns the summary of the election that the current leader has won, if this server has witnessed it. */
   async follow(state: State, read: ReadRecord): Promise<ElectionSummary | undefined> {
@@ -57,9 +55,8 @@ export class LastElection {
     if (this.#record?.term !== election.term || this.#server !== state.id) {
       this.#record = await recordOf(election, read);
       this.#server = state.id;
-      this.#slow = state.teaching.slow;
     }
-    return this.#record?.term === election.term ? summarize(election, this.#record, state, this.#slow) : undefined;
+    return this.#record?.term === election.term ? summarize(election, this.#record, state) : undefined;
   }
 }
 
@@ -92,7 +89,10 @@ function withHandoverBeforeClosing(events: readonly ElectionEvent[]): ElectionEv
   return ordered;
 }
 
-function summarize(election: Election, record: ElectionRecord, state: State, slow: number): ElectionSummary {
+/** In milliseconds. A longer election may be the time for which one server was cut off, so its duration is omitted. */
+const longestFailover = 2000;
+
+function summarize(election: Election, record: ElectionRecord, state: State): ElectionSummary {
   const { term, leader, handover, votes, durationMs } = election,
     name = (id: string) => record.servers.find((server) => server.id === id)?.name ?? nameOf(state, id);
   // The numbers do not add up if this server had another configuration than the winner, or lacks a voter's report.
@@ -116,7 +116,7 @@ function summarize(election: Election, record: ElectionRecord, state: State, slo
       ? `${name(leader)} was re-elected in term ${term}.`
       : `The last leader, ${name(previous)}, ${fate}. ${elected}`;
   const took = `${handover ? "The handover" : "Failover"} took ${duration(durationMs)}.`,
-    details = handover || isDurationOfFailover({ election, record, cause }, slow) ? `${tally} ${took}` : tally;
+    details = handover || durationMs <= longestFailover ? `${tally} ${took}` : tally;
   return { ...facts, previous, cause, headline, details };
 }
 
@@ -159,31 +159,4 @@ function hasGoneBefore({ previous, term, durationMs }: Election, record: Electio
   const isVoter = record.servers.some(({ id, voter }) => id === self && voter);
   if (isVoter) return record.events.some((event) => event.type === "RequestVote" && event.term === term && !event.lost);
   return inTime.some((event) => event.type === "AppendEntries" && event.term === term);
-}
-
-/** In milliseconds, at normal speed: the longest silence of a leader that a few election timeouts explain. */
-const usualSilence = 2000;
-
-/**
- * Reports whether an election's duration is the time without a leader. It is the time for which one server has heard
- * from none, which is much longer if that server was cut off while the others went on. So a long duration counts only
- * if this server has heard from the leader until its connection closed, and has then waited as long itself.
- */
-function isDurationOfFailover(
-  { election, record, cause }: Pick<ElectionSummary, "election" | "record" | "cause">,
-  slow: number,
-): boolean {
-  const { previous, term, durationMs } = election,
-    usual = usualSilence * slow;
-  if (durationMs <= usual) return true;
-  if (cause !== "went away") return false;
-
-  const { events } = record;
-  const [lastHeartbeat] = events;
-  const closing = events.find(({ kind, peer }) => kind === "closed" && peer === previous);
-  const firstEntry = events.find((event) => event.type === "AppendEntries" && event.term === term);
-  if (!lastHeartbeat || !closing || !firstEntry) return false;
-  const heardUntilClosing = closing.atMs - lastHeartbeat.atMs <= usual;
-  const ownWait = firstEntry.atMs - lastHeartbeat.atMs;
-  return heardUntilClosing && durationMs <= ownWait + usual / 2;
 }

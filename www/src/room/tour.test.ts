@@ -101,7 +101,7 @@ test("the tour leads through open, write, close, write again, reopen and cut off
     [{}, "2 Write something"],
     [{ writes: 1 }, "3 Close the leader's tab"],
     [{ writes: 1, closed: "B", leader: "" }, "3 Waiting for a leader…"],
-    [{ ...afterElection, writes: 1, closed: "B" }, "4 Write again"],
+    [{ ...afterElection, writes: 1, closed: "B" }, "4 Watch the election, then write again"],
     [{ ...afterElection, writes: 2, closed: "B" }, "5 Bring B back"],
     [{ ...afterElection, writes: 2 }, "6 Cut off the leader"],
     [{ writes: 2, cut: "C", leader: "A", previous: "C" }, "6 Only a majority goes on"],
@@ -111,14 +111,14 @@ test("the tour leads through open, write, close, write again, reopen and cut off
 
 test("the tour follows a visitor who closes the leader without writing first", () => {
   const closed = { ...afterElection, closed: "B", closedHave: 0 };
-  walk("begun", [{}, "2 Write something"], [closed, "4 Write something"], [{ ...closed, writes: 1 }, "5 Bring B back"]);
+  walk("begun", [{}, "2 Write something"], [closed, "4 Watch the election, then write"], [{ ...closed, writes: 1 }, "5 Bring B back"]);
   assert.doesNotMatch(stepAt("begun", closed).text, /survived|each server/);
   assert.match(stepAt("begun", { closed: "C" }).text, /each running server/);
 });
 
 test("the step after closing the leader offers the replay, and names the leader that was closed last", () => {
   const step = stepAt("sent", { servers: "ABCDE", leader: "D", previous: "C", closed: "BC", writes: 1 });
-  assert.match(step.text, /elected D in place of C.*“w0” survived/);
+  assert.match(step.text, /elected D in place of C.*starts a new term.*“w0” survived/);
   assert.equal(step.replay?.election.leader, "D");
 });
 
@@ -143,9 +143,15 @@ test("after a detour, the tour says how to get back to its step", () => {
   walk("failover", [{ writes: 2, cut: "C" }, "6 Heal the partition"], [{ writes: 2 }, "6 Cut off the leader"]);
 });
 
-test("without a majority, the tour does not promise that the first new tab gets the missing server", () => {
-  assert.match(stepAt("begun", { servers: "AB", closed: "B", leader: "" }).text, /another server, open one more/);
-  assert.doesNotMatch(stepAt("missed", { ...afterElection, writes: 2, closed: "B" }).text, /open one more/);
+test("the tour gives no advice for a case that it does not know to apply", () => {
+  for (const stage of ["begun", "sent", "missed", "failover"] as const)
+    for (const cluster of [
+      { servers: "AB", closed: "B", leader: "" },
+      { ...afterElection, writes: 2, closed: "B" },
+      { writes: 1, closed: "BC", leader: "" },
+      { writes: 1, hosted: "B", closed: "C" },
+    ])
+      assert.doesNotMatch(stepAt(stage, cluster).text, /crash|\bIf\b|\bmay\b/);
 });
 
 test("a crashed server is to be restarted, because a new tab would start another one", () => {
@@ -161,8 +167,6 @@ test("a visitor who returns with one tab is asked for more, before any tab is to
     [{ writes: 1, hosted: "C" }, "3 Open another tab"],
     [{ writes: 1 }, "3 Close the leader's tab"],
   );
-  assert.doesNotMatch(stepAt("sent", { writes: 1, hosted: "BC" }).text, /may first bring back/);
-  assert.match(stepAt("sent", { writes: 1, hosted: "B", closed: "C" }).text, /may first bring back/);
 });
 
 test("there is no tour on a page whose link names no room", () => {

@@ -1,8 +1,8 @@
 // The tour for new visitors: open three tabs, write, close the leader, write again, reopen it, cut off the leader.
 //
 // All tabs of a browser share the tour, because the visitor closes the one in which it was shown. Only the stage is
-// stored. It chooses what to ask for next. Every statement comes from the cluster's state, so that it stays true when
-// the visitor takes a detour, which the walks in walk/ check.
+// stored. It chooses what to ask for next. Every statement comes from the cluster's state, and the walks in walk/ check
+// it on detours too. Advice that the state does not call for is left out.
 
 import type { Member, State } from "../client/api";
 import { remember, remembered } from "../client/web-storage";
@@ -151,9 +151,7 @@ function missingTabsOf(state: State): Detour | undefined {
   if (hosted.length > 0) {
     const lack = hosted.length > 1 ? "have no tabs of their own" : "has no tab of its own",
       text = `${namesOf(hosted)} ${lack} for now. To be closed alone, each server needs one.`;
-    const mayGetOther = state.members.some((member) => isAway(member) && mayReopen(member, state)),
-      order = mayGetOther ? " A new tab may first bring back a server that is away." : "";
-    return { title: "Open another tab", text: text + order, action };
+    return { title: "Open another tab", text, action };
   }
   if (voters >= minVoters) return undefined;
   return {
@@ -186,13 +184,13 @@ function closeLeader({ state, commands }: Scene): Step {
 function afterClosing({ state, commands, election }: Scene, closed: Member): Step {
   const write = commands.newestCommitted(),
     survived =
-      write && write.term < state.term ? `“${write.text}” survived, because a server without it cannot win. ` : "";
+      write && write.term < state.term ? ` “${write.text}” survived, because a server without it cannot win.` : "";
   return {
     number: 4,
-    title: write ? "Write again" : "Write something",
+    title: `Watch the election, then write${write ? " again" : ""}`,
     text:
-      `Only a leader can commit writes, so a majority elected ${leaderName(state)} in place of ${closed.name}, ` +
-      `for a new term. ${survived}Watch the replay, and then write.`,
+      `A majority elected ${leaderName(state)} in place of ${closed.name}. ` +
+      `Each election starts a new term, which is the number in a server's circle.${survived}`,
     action: { kind: "enter", line: write ? secondWrite(write.text) : "put color green" },
     replay: election!,
   };
@@ -222,12 +220,8 @@ function reopen({ state, crashed }: Scene, news: string): Detour {
   const isOne = absent.length === 1,
     ofSeveral = reachesMajority(state) ? `Bring ${absent.length} servers back` : "Bring back a majority",
     title = isOne ? `Bring ${absent[0]!.name} back` : ofSeveral;
-  // A crash in another browser, or on a page without HTTPS, looks like a closed tab.
-  const advice = `If ${isOne ? absent[0]!.name : "one"} only crashed, restart it in its tab.`;
-  if (!isOfThisBrowser) return { title, text: `${news} A server returns only in the browser where it ran. ${advice}` };
-  // A removed server learns of its removal only from a leader. Then its tab takes the next server by itself.
-  const retry = isOne && !reachesMajority(state) ? " If a new tab brings back another server, open one more." : "";
-  return { title, text: `${news} ${advice}${retry}`, action: { kind: "open" } };
+  if (!isOfThisBrowser) return { title, text: `${news} A server returns only in the browser where it ran.` };
+  return { title, text: news, action: { kind: "open" } };
 }
 
 function cutLeader({ state, commands }: Scene): Step {

@@ -23,7 +23,6 @@ import {
   removalText,
   replicationText,
   roomText,
-  serversText,
   staleText,
   standing,
   teachingText,
@@ -249,7 +248,6 @@ test("a server that is being removed is not said to be joining", () => {
 test("during a change of the voters, one of the two majorities is not given as the whole", () => {
   const configuration = { ...state().configuration, outgoing: ["a1", "b2", "c3"] },
     joint = state({ configuration, quorum: { alive: 2, needed: 2, voters: 2 } });
-  assert.equal(serversText(joint), "old and new voters each need a majority");
   assert.equal(healthyStatus(joint), "3 servers, heron leads.");
   const members = [...joint.members, member("d4", "crane", { reachable: false })],
     quorum = { alive: 2, needed: 2, voters: 3 };
@@ -334,8 +332,6 @@ test("the status counts voters if some servers do not vote", () => {
   assert.match(status, /^2 of 3 voters connected/);
   const four = { members: [...members, standby] };
   assert.match(healthyStatus(state(four)), /^4 servers \(3 voters, 1 away\)/);
-  assert.equal(serversText(state(four)), "3 of 3 voters connected, 2 needed");
-  assert.equal(serversText(state({ ...four, role: "stopped" })), "3 voters when it stopped");
 });
 
 test("a crashed server does not call the others away", () => {
@@ -348,15 +344,6 @@ test("a tab that is cut off does not know whether a standby has become a voter",
   assert.equal(standing({ ...standby, leader: standby.id }, state()), "not known");
   assert.equal(standing({ ...standby, term: state().term + 1 }, state()), "not known");
   assert.equal(standing(standby, state({ quorum: { alive: 1, needed: 2, voters: 3 } })), "not known");
-});
-
-test("serversText gives the connected voters and the quorum", () => {
-  assert.equal(serversText(state()), "3 of 3 connected, 2 needed");
-  assert.equal(
-    serversText(state({ role: "stopped", quorum: { alive: 0, needed: 2, voters: 3 } })),
-    "3 servers when it stopped",
-  );
-  assert.equal(serversText(state({ role: "joining", quorum: { alive: 0, needed: 0, voters: 0 } })), "no cluster yet");
 });
 
 test("replicationText describes the progress of replication", () => {

@@ -279,15 +279,6 @@ export function compactedText(state: State): string {
   return `${entries(firstIndex - 1)} in the snapshot. It goes up to ${lastIncluded}; the newest are kept ${kept}.`;
 }
 
-/** Describes the quorum. For a stopped server it gives the last known number of voters. */
-export function serversText(state: State): string {
-  const { alive, needed, voters } = state.quorum;
-  if (voters === 0) return "no cluster yet";
-  if (state.role === "stopped") return `${votersText(state)} when it stopped`;
-  if (isJoint(state)) return "old and new voters each need a majority";
-  return `${alive} of ${voters}${state.members.length > voters ? " voters" : ""} connected, ${needed} needed`;
-}
-
 /** Reports whether the voters are changing. `state.quorum` then counts only one of the two majorities. */
 function isJoint({ configuration }: State): boolean {
   return configuration.outgoing.length > 0;

@@ -33,12 +33,7 @@ const removeAfter = 60_000;
 export class ServerDetails extends HTMLElement {
   #name = h("h2", { id: "details-name", tabindex: -1 });
   #role = h("p", { class: "summary" });
-  #away = h(
-    "p",
-    { class: "away" },
-    "It has crashed, its tab is closed, or its computer is asleep or offline. After a crash, press Restart in its " +
-      "tab. After closing, each new tab in its browser brings back one of the closed servers.",
-  );
+  #away = h("p", { class: "away" });
   /** The IDs of the servers that have crashed in other tabs. */
   #crashed: string[] = [];
   #facts = h("dl");
@@ -173,7 +168,9 @@ export class ServerDetails extends HTMLElement {
     this.#campaign.hidden = !mayTimeOut(member, state);
     this.#cut.hidden = members.length < 2 || !there || cut; // the banner has the button that heals a cut
     this.#away.hidden = there || state.role === "stopped";
-    this.#reopen.hidden = there || !mayReopen(member, state) || this.#crashed.includes(member.id);
+    const hasCrashed = this.#crashed.includes(member.id);
+    say(this.#away, hasCrashed ? "It has crashed. Press Restart in its tab." : "This tab has no connection to it.");
+    this.#reopen.hidden = there || !mayReopen(member, state) || hasCrashed;
     this.#restore.hidden = !member.self || !there || state.kept.length === 0;
     this.#snapshot.hidden = !member.self || !there;
     this.#snapshot.disabled = state.snapshotIndex >= state.lastApplied;

@@ -14,7 +14,7 @@ import type { Pick, RingServer } from "../../pictures/ring";
 import { newServer, type ServerNow } from "../../pictures/timeline";
 import { describeCommands } from "../../pictures/ring-commands";
 import { Traffic } from "../../pictures/traffic";
-import { lostLeader, membersOf, progressText, serversText } from "../../ui/labels";
+import { lostLeader, membersOf, progressText } from "../../ui/labels";
 
 /** The smallest cluster that tolerates one failure. */
 const minSlots = 3;
@@ -33,7 +33,6 @@ const emptySlot = newServer();
 export class ServerRing extends HTMLElement {
   #ring = h("cluster-ring");
   #name = h("strong");
-  #summary = h("p", { class: "summary" });
   #servers: RingServer[] = [];
   #members: Member[] = [];
   #debouncer = new TextDebouncer();
@@ -41,7 +40,7 @@ export class ServerRing extends HTMLElement {
 
   connectedCallback(): void {
     this.append(
-      h("header", {}, h("h2", {}, "This tab is ", this.#name), this.#summary),
+      h("header", {}, h("h2", {}, "This tab is ", this.#name)),
       h("div", { class: "stage" }, this.#ring),
       document.createElement("tabraft-election"),
     );
@@ -59,7 +58,6 @@ export class ServerRing extends HTMLElement {
 
   async #draw(state: State, at: number): Promise<void> {
     say(this.#name, state.name || "not a server yet");
-    say(this.#summary, serversText(state));
     // The background has the color of the leader's term, and is gray without a leader.
     set(this, "data-tint", state.leader !== "" && !lostLeader(state) && state.term % 6);
     this.#members = membersOf(state);

@@ -19,8 +19,10 @@ export class TourGuide extends HTMLElement {
   #number = h("p", { class: "summary" });
   #title = h("h2");
   #text = h("p");
-  #replay = button("Replay the election", () => void showReplay(this.#step!.replay!), { class: "replay" });
-  #button = button("", () => this.#act?.(), { class: "primary" });
+  #replay = button("Replay the election", () => this.#showReplay(), { class: "replay" });
+  #button = button("", () => this.#act?.(), { class: "action" });
+  /** The replay is highlighted until it has been opened, and then the step's action. */
+  #hasReplayed = false;
   #step: Step | undefined;
   #act: (() => void) | undefined;
 
@@ -41,6 +43,12 @@ export class TourGuide extends HTMLElement {
     live.redraw();
   }
 
+  #showReplay(): void {
+    void showReplay(this.#step!.replay!);
+    this.#hasReplayed = true;
+    live.redraw();
+  }
+
   async #draw(state: State): Promise<void> {
     const isBusy = isClassRoom(state.room) || document.querySelector("tabraft-lesson:not([hidden]), tabraft-welcome");
     if (!isTouring() || isBusy) return this.#show(undefined, state);
@@ -53,6 +61,7 @@ export class TourGuide extends HTMLElement {
   #show(step: Step | undefined, state: State): void {
     set(this, "hidden", step === undefined);
     set(document.body, "data-tour", step !== undefined && (step.action?.kind ?? true));
+    set(this, "data-step", step?.number ?? false);
     if (!step) return;
     const { number, title, text, action, replay } = step,
       [label, act] = action ? this.#buttonFor(action, state) : [];
@@ -64,6 +73,9 @@ export class TourGuide extends HTMLElement {
     set(this.#replay, "hidden", replay === undefined);
     set(this.#button, "hidden", label === undefined);
     say(this.#button, label ?? "");
+    const isReplayNext = replay !== undefined && !this.#hasReplayed;
+    this.#replay.classList.toggle("primary", isReplayNext);
+    this.#button.classList.toggle("primary", !isReplayNext);
   }
 
   #buttonFor(action: Action, state: State): [label: string, act: () => void] {

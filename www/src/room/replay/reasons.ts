@@ -124,10 +124,8 @@ export class Reasons {
     }
     const refusal = events.find(({ rejected }) => rejected);
     if (!refusal) return [];
-    const refuser = this.name(refusal.kind === "sent" ? self : refusal.peer),
-      candidate = this.name(requesterOf(refusal, self)),
-      usually = refusal.type === "RequestVoteReply" ? "has voted for another server" : "still trusts a leader";
-    return [`${refuser} refuses ${candidate}, usually because it ${usually}, or has a newer log or term.`];
+    const refuser = refusal.kind === "sent" ? self : refusal.peer;
+    return [`${this.name(refuser)} refuses ${this.name(requesterOf(refusal, self))}.`];
   }
 
   /** Reports whether a connection opens or closes between the first and the last of some events. */

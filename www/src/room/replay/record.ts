@@ -317,10 +317,8 @@ function firstRound(events: readonly ElectionEvent[]): ElectionEvent[] {
 }
 
 /** Returns what follows the sentence about a message of the winning campaign, without the final period. */
-function remarkOn({ type, rejected }: ElectionEvent): string {
+function remarkOn({ type }: ElectionEvent): string {
   if (type === "RequestVote") return ", and votes for itself";
   if (type === "RequestPreVote") return ". This only tests its chances, and binds nobody";
-  if (type === "RequestPreVoteReply" && rejected)
-    return ". That usually means that it still trusts a leader, or has a newer log or term";
   return "";
 }

@@ -64,7 +64,7 @@ function tourClaims(truth: Truth, ring: Screen["ring"]): Claims {
     "This tab is the leader. Close it": () => mayClose(self),
     "Close the tab of NAME": ({ servers }) => mayClose(servers[0]!),
     "Bring N servers back": ({ numbers }) => numbers[0] === ring.filter(({ id }) => isAbsent(id)).length,
-    "Bring NAME back|If NAME only crashed": ({ servers }) => servers.every(isAbsent),
+    "Bring NAME back": ({ servers }) => servers.every(isAbsent),
     "Restart NAME|NAME has crashed": ({ servers }) => places[servers[0]!]?.runs === false,
     "NAMES (has no tab|have no tabs)": ({ servers }) => servers.every((id) => places[id]?.isExtra),
     "would leave no majority": () => leader !== undefined && !truth.isMajority(truth.survivorsOf(leader)),
