@@ -111,7 +111,12 @@ test("the tour leads through open, write, close, write again, reopen and cut off
 
 test("the tour follows a visitor who closes the leader without writing first", () => {
   const closed = { ...afterElection, closed: "B", closedHave: 0 };
-  walk("begun", [{}, "2 Write something"], [closed, "4 Watch the election, then write"], [{ ...closed, writes: 1 }, "5 Bring B back"]);
+  walk(
+    "begun",
+    [{}, "2 Write something"],
+    [closed, "4 Watch the election, then write"],
+    [{ ...closed, writes: 1 }, "5 Bring B back"],
+  );
   assert.doesNotMatch(stepAt("begun", closed).text, /survived|each server/);
   assert.match(stepAt("begun", { closed: "C" }).text, /each running server/);
 });

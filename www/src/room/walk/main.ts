@@ -8,7 +8,7 @@
 
 import { request } from "./browser";
 import { rareWalks } from "./rare";
-import type { Finding } from "./screen";
+import { matchCounts, type Finding } from "./screen";
 import { acts, Visitor, type Step } from "./visitor";
 
 // Importing node:process would make standard input non-blocking, which browser.ts cannot read.
@@ -16,6 +16,8 @@ const { process } = globalThis;
 
 const stepsPerWalk = 30;
 const hastyShare = 0.2;
+/** A run of this many random walks, such as the nightly one, must meet every pattern of the claims. */
+const walksForAllClaims = 300;
 
 /** The first finding of its kind, and the steps that led to it. */
 interface Failure extends Finding {
@@ -105,4 +107,6 @@ for (const { afterSteps, walks, ...failure } of found.values()) {
   console.error(`FOUND after ${afterSteps} steps, and in ${walks} walks: ${kind}\n  ${details}`);
   console.error(`  SEED=${seed} SCRIPT=${formatScript(script)}`);
 }
-process.exitCode = found.size > 0 ? 1 : 0;
+const unmatched = given || count < walksForAllClaims ? [] : [...matchCounts].filter(([, matches]) => matches === 0);
+for (const [pattern] of unmatched) console.error(`NEVER MATCHED: ${pattern}`);
+process.exitCode = found.size > 0 || unmatched.length > 0 ? 1 : 0;

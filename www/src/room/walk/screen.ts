@@ -40,6 +40,9 @@ export interface Parts {
  */
 export type Claims = Record<string, (parts: Parts) => boolean>;
 
+/** How often each pattern has matched. One that never does may belong to a sentence that has been reworded. */
+export const matchCounts = new Map<string, number>();
+
 /** Checks each claim that a text makes. A name that no pattern covers is a finding, too. */
 export function checkText(where: string, text: string, claims: Claims, truth: Truth): Finding[] {
   const ids = new Map(truth.ids.map((id) => [truth.name(id), id])),
@@ -52,11 +55,14 @@ export function checkText(where: string, text: string, claims: Claims, truth: Tr
       .replace("“”", "“.*?”")
       .replaceAll("NAMES", `${name}(?:(?:, and |, | and )${name})*`)
       .replaceAll("NAME", name);
-    for (const { 0: said, index } of text.matchAll(new RegExp(source, "g"))) {
+    const kind = `${where}: ${pattern}`,
+      matches = [...text.matchAll(new RegExp(source, "g"))];
+    matchCounts.set(kind, (matchCounts.get(kind) ?? 0) + matches.length);
+    for (const { 0: said, index } of matches) {
       const servers = (said.match(new RegExp(name, "g")) ?? []).map((found) => ids.get(found)!),
         numbers = (said.match(/\d+/g) ?? []).map(Number),
         quote = /“(.*)”/.exec(said)?.[1] ?? "";
-      if (!holds({ servers, numbers, quote })) findings.push({ kind: `${where}: ${pattern}`, details: text });
+      if (!holds({ servers, numbers, quote })) findings.push({ kind, details: text });
       unchecked.fill("_", index, index + said.length);
     }
   }
