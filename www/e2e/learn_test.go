@@ -63,6 +63,19 @@ func waitInSight(t *testing.T, tb *tab, selector string) {
 	})()`, selector))
 }
 
+// wantWhole waits until there are matching elements, and neither the window nor a scrolling parent cuts one off.
+func wantWhole(t *testing.T, tb *tab, selector string) {
+	t.Helper()
+	waitTrue(t, tb, selector+" to be whole", spreadTimeout, fmt.Sprintf(`(() => {
+		const all = [...document.querySelectorAll(%q)];
+		const cut = all.filter((e) => {
+			const { left, right, top, bottom } = e.getBoundingClientRect();
+			return [top + 2, bottom - 2].some((y) => !e.contains(document.elementFromPoint((left + right) / 2, y)));
+		});
+		return (all.length > 0 && cut.length === 0) || cut.map((e) => e.textContent || e.title);
+	})()`, selector))
+}
+
 // A reader on a phone does the first lesson, steps back and forward, and shares a link to the current moment.
 func TestLearnPage(t *testing.T) {
 	tier.Browser(t)
@@ -259,7 +272,7 @@ func TestReloadKeepsTheScenario(t *testing.T) {
 
 // Every lesson opens by its position, by its id, from a gap, from the picker, by "Next lesson" and by a shared link. At
 // each step it shows one picture and one primary button, which is in a phone's window and leads to its end. Before the
-// first step, the question and its answers are in that window.
+// first step, the question and its answers are in that window, and in that of a small laptop.
 func TestEveryLessonOpensAndPlays(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -284,6 +297,9 @@ func TestEveryLessonOpensAndPlays(t *testing.T) {
 			tb.eval("void ("+route+")", nil)
 			waitText(t, tb, ".which", title, spreadTimeout)
 		}
+		tb.view(1366, 657, "light")
+		wantWhole(t, tb, ".tasks legend, .choices button, .tasks .primary, .say p")
+		tb.view(390, 664, "light")
 		waitText(t, tb, ".tasks .primary", "Skip the question", spreadTimeout)
 		waitInSight(t, tb, ".tasks legend, .choices button")
 		waitTrue(t, tb, title+" to end", stageTimeout, `(() => {

@@ -260,7 +260,7 @@ func watchReplay[T visitorTab[T]](t *testing.T, tb T, closed, winner, voter stri
 	tb.click(tourButton)
 	text := waitText(t, tb, "dialog.replay", "Messages between other servers are missing", spreadTimeout)
 	for _, sentence := range []string{
-		closed + " sends ", "The connection to " + closed + " closes", "in the order of their IDs",
+		closed + " sends ", "The connection to " + closed + " closes", "As a shortcut",
 		voter + " would vote for " + winner, voter + " grants its vote to " + winner,
 		"Elected by the votes of " + winner + " and " + voter,
 	} {

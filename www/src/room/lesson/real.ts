@@ -107,7 +107,7 @@ export const realLessons: Record<number, RealLesson> = {
     title: "Leader election",
     steps: [
       threeServers,
-      slower(10, "An election takes a tenth of a second. Slow time down, in all tabs at once, to watch one."),
+      slower(10, "An election takes less than a second. Slow time down, in all tabs at once, to watch one."),
       cutLeader(
         "Who will lead next? Guess, then cut the leader off. Each tab shows its own election timeout as an arc. " +
           "The first to time out starts an election.",
@@ -115,8 +115,8 @@ export const realLessons: Record<number, RealLesson> = {
       heal("The old leader still has its old term. What will it do when it hears of the new one?"),
     ],
     seen:
-      "The first server to time out asked for votes and got a majority. The old leader saw the higher term " +
-      "and stepped down.",
+      "The first server to time out asked for votes and got a majority. The old leader saw the higher term, " +
+      "and follows the new leader.",
   },
   2: {
     title: "Committing a write",
@@ -267,7 +267,7 @@ export const realLessons: Record<number, RealLesson> = {
         "Now the others lose their leader, and meet the one that was left behind. It has waited as long as they " +
           "did. Can it win?",
       ),
-      heal("It cannot: the other server's log is more up-to-date, so it refuses its vote. Heal the partition."),
+      heal("It cannot: the other server's log is more up-to-date, so it would refuse its vote. Heal the partition."),
     ],
     seen:
       "A server votes only for a log at least as up-to-date as its own: the later term of the last entry " +

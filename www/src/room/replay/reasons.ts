@@ -42,10 +42,10 @@ export class Reasons {
     const first = requesterOf(this.#events.find(isRequest)!, this.summary.self),
       absent = this.absentAt(loss),
       lowest = this.#voters.find((id) => !absent.includes(id));
-    const rule = "To avoid a split vote, the voters then time out in the order of their IDs.";
-    return first === lowest
-      ? `${rule} ${this.name(first)} has the lowest of those that are connected.`
-      : `${rule} The first request that this tab sees is ${this.name(first)}'s, not one of a lower ID.`;
+    const rule =
+      "In Raft, a follower normally waits for a random timeout. " +
+      "As a shortcut, these tabs campaign at once, in the order of their IDs.";
+    return first === lowest ? `${rule} ${this.name(first)} has the lowest of those that are connected.` : rule;
   }
 
   /** Says why a server campaigned first, if no connection has closed. It may have done so unseen for a long time. */

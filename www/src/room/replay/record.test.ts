@@ -107,8 +107,11 @@ test("the replay says why a server campaigned first", () => {
     replay(self, [heartbeat, ...events], options).lines[1]!;
   const closed = "80 closed Bear",
     running = { absent: [] };
-  assert.match(second("Fox", [closed, "90 sent Owl RequestPreVote 3"]), /order of their IDs. Fox has the lowest/);
-  assert.match(second("Fox", [closed, ...campaign(140)]), /sees is Owl's, not one of a lower ID/);
+  assert.match(
+    second("Fox", [closed, "90 sent Owl RequestPreVote 3"]),
+    /normally waits for a random timeout. As a shortcut.*order of their IDs. Fox has the lowest/,
+  );
+  assert.match(second("Fox", [closed, ...campaign(140)]), /order of their IDs.$/);
   assert.match(
     second("Fox", campaign(400), running),
     /heard no more from Bear.*random.*first request that this tab sees is Owl's/,
