@@ -19,7 +19,8 @@ func waitRows(t *testing.T, teacher *tab, rows ...string) {
 		[...row.children].map((cell) => cell.textContent).join(" ")), %q.split("\n"))`, strings.Join(rows, "\n")))
 }
 
-// Ana works in the lab, and leaves the class with the lab still open. She returns once, and then Zed takes her place.
+// Ana works in the lab, and leaves the class with the lab still open. She returns once and just closes her tab,
+// and then Zed takes her place.
 func TestStudentsShareAComputer(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -72,7 +73,18 @@ func TestStudentsShareAComputer(t *testing.T) {
 	second.clickText(".class-identity button", "Continue as Ana")
 	waitText(t, second, ".path", "Gap 2", loadTimeout)
 	waitRows(t, teacher, "Ana Gap 2 1 of")
-	leave(second, "Ana")
+	second.close()
+
+	// A bookmark asks nothing, and stays where it is.
+	second = computer.open(s.url + "learn/#3")
+	waitRows(t, teacher, "Ana Lesson 3")
+	second.close()
+
+	second = computer.open(s.url + "join/")
+	second.clickText("main input", "")
+	second.press(waitText(t, teacher, ".letters", " ", loadTimeout) + kb.Enter)
+	second.clickText(".class-identity button", "Continue as Ana")
+	waitText(t, second, ".path", "Gap 2", loadTimeout)
 	second.close()
 
 	third := computer.open(link)

@@ -32,10 +32,25 @@ beforeEach(() => {
   noteExam("her result");
 });
 
-test("joining again without having left asks nothing, also in another class", () => {
+test("joining again without having left asks who it is, and either answer follows the class again", () => {
+  const go = { said: { go: [Date.now(), "gap 1"] }, at: Date.now() };
+  const destination = () => {
+    const member = memberOf(code);
+    member.receive(go);
+    return member.takeCommand();
+  };
+  assert.deepEqual([destination(), destination()], ["gap 1", undefined]);
+  for (const who of ["same", "new"] as const) {
+    joinClass(teacher);
+    assert.equal(previousStudent(code), "Ana");
+    identify(code, who);
+    assert.deepEqual([secretIn(code) === ana, destination()], [who === "same", "gap 1"]);
+  }
+});
+
+test("another class asks too, although nobody has left", () => {
   joinClass(otherTeacher);
-  joinClass(teacher);
-  assert.deepEqual([previousStudent(code), previousStudent(otherCode), secretIn(code)], ["", "", ana]);
+  assert.equal(previousStudent(otherCode), "Ana");
 });
 
 test("after leaving, no tab speaks for the student until they say that they are back", () => {

@@ -1,7 +1,7 @@
 // How a browser joins a class and leaves it. It does not use the DOM, so it is tested without a browser.
 //
-// Students share computers. So after somebody has left, the browser joins a class only once the next person has said
-// whether they are the same student.
+// Students share computers, and most just close the tab when they go. So whoever types a code or opens a class's link
+// has arrived anew, and joins only after saying whether they are the student who was here before.
 
 import { remember, remembered, rememberedAs } from "../client/web-storage";
 import { forgetExam } from "../lab/exam/paper";
@@ -31,16 +31,21 @@ export function memberOf(code: string): Member {
 export function joinClass(teacher: Uint8Array, secret?: Uint8Array): void {
   const code = codeOf(teacher);
   const stored = read(code);
-  const hasSomebodyLeft = remembered(classKey) === "";
   if (secret || !stored.secret) {
     const membership = membershipFor(toLink(teacher), secret);
-    const leaver = stored.previous || (hasSomebodyLeft ? (remembered(leaverKey) ?? nameOf(stored)) : "");
-    write(code, { ...membership, previous: membership.secret === stored.secret ? "" : leaver });
-  } else if (hasSomebodyLeft && !stored.previous) {
-    // That was in another class, or on the page of an earlier version.
+    const previous = stored.previous || lastStudent(stored);
+    write(code, { ...membership, previous: membership.secret === stored.secret ? "" : previous });
+  } else if (!stored.previous) {
     write(code, withdrawn(stored));
   }
   remember(classKey, code);
+}
+
+/** Returns the name of the student who was in a class last, or "". `stored` belongs to the class that is joined. */
+function lastStudent(stored: Partial<Membership>): string {
+  const code = remembered(classKey);
+  if (code) return previousStudent(code) || nameOf(read(code));
+  return remembered(leaverKey) ?? nameOf(stored);
 }
 
 function membershipFor(teacher: string, secret?: Uint8Array): Membership {
@@ -49,7 +54,7 @@ function membershipFor(teacher: string, secret?: Uint8Array): Membership {
   return { ...newMembership(teacher, toLink(secretKey), idOf(publicKey)), unnamed: !secret };
 }
 
-/** Returns the membership of a student who has left. If they return, they go to the class's activity again. */
+/** Returns the membership of a student who may have left. If they return, they go to the class's activity again. */
 function withdrawn(membership: Partial<Membership>): Partial<Membership> {
   return { ...membership, previous: nameOf(membership), followed: 0 };
 }
@@ -61,7 +66,7 @@ export function leaveClass(code: string): void {
   remember(classKey, "");
 }
 
-/** Returns the name of the student who has left, while it is unknown who is at the computer now. Otherwise "". */
+/** Returns the name of the last student, while it is unknown who is at the computer now. Otherwise "". */
 export function previousStudent(code: string): string {
   return read(code).previous ?? "";
 }

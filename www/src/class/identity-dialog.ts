@@ -1,9 +1,9 @@
-// Asks who is at the computer, when it joins a class after a student has left.
+// Asks who is at the computer, when it joins a class and a student has used it before.
 
 import { button, h, onKey } from "../ui/dom";
 import type { Identity } from "./enrollment";
 
-/** `previous` is the name of the student who has left. `answer` gets undefined if the person does not want to join. */
+/** `previous` is the name of that student. `answer` gets undefined if the person does not want to join. */
 export function askForIdentity(previous: string, answer: (who: Identity | undefined) => void): void {
   const element = h("dialog", { class: "class-identity", "aria-labelledby": "class-identity-title" });
   const name = () => h("bdi", { translate: "no" }, previous);
@@ -28,7 +28,7 @@ export function askForIdentity(previous: string, answer: (who: Identity | undefi
   same.append(name());
   show(
     ["Are you ", name(), "?"],
-    [name(), " has left the class in this browser."],
+    ["This browser was last used by ", name(), "."],
     same,
     button("I am someone else", offerFreshStart),
     button("Do not join", () => answer(undefined), { class: "quiet" }),

@@ -36,7 +36,7 @@ export interface Membership {
   room?: string;
   /** True from joining until the student has entered a name, or has chosen to keep the generated one. */
   unnamed?: boolean;
-  /** The name of a student who has left, until the next person says who they are: see enrollment.ts. */
+  /** The name of the last student, until whoever has arrived says who they are: see enrollment.ts. */
   previous?: string;
 }
 

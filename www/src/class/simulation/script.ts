@@ -94,7 +94,8 @@ function drawSeat(chance: () => number, seat: number, teacher: readonly TeacherE
   while (at < classDuration) {
     const action = pick(chance, actions);
     if (action === "leaves the class" && !isShared) continue;
-    const next = { "closes the page": "reopens the page", "leaves the class": pick(chance, arrivals) }[
+    const returns: readonly Action[] = ["reopens the page", ...(isShared ? arrivals : (["joins again"] as const))];
+    const next = { "closes the page": pick(chance, returns), "leaves the class": pick(chance, arrivals) }[
       action as string
     ];
     add(action, next ? 5 * minute : longestWait);

@@ -83,10 +83,11 @@ export class Seat {
   /** Called in the device's page. */
   act(action: Action): void {
     const state = this.#state;
+    const isFree = state === "left" || state === "closed";
     if (state === "absent" && (action === "joins" || action === "joins on a phone")) this.#join("new");
-    else if (state === "left" && action === "joins again") this.#join("same");
-    else if (state === "left" && action === "is new, and keeps the work") this.#join("new");
-    else if (state === "left" && action === "is new, and starts afresh") this.#join("afresh");
+    else if (isFree && action === "joins again") this.#join("same");
+    else if (isFree && action === "is new, and keeps the work") this.#join("new");
+    else if (isFree && action === "is new, and starts afresh") this.#join("afresh");
     else if (state === "closed" && action === "reopens the page") this.#reload();
     else if (state !== "here") return;
     else if (action === "reloads") this.#reload();
