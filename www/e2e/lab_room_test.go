@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
 
@@ -269,8 +270,9 @@ func testDatabaseInTabs(t *testing.T, tabs []*tab) {
 	ask(leader, "append x 2", "")
 
 	leader.front()
-	waitText(t, leader, "section.trouble", "Cut off the leader", loadTimeout)
-	leader.labPress("section.trouble", "Cut off the leader")
+	own, err := leader.labState()
+	must.Succeed(t, err)
+	leader.labPress(fmt.Sprintf("lab-seat:nth-child(%d)", own.Me+1), "Cut off")
 	waitText(t, leader, "section.trouble", "is cut off", loadTimeout)
 	leader.eval(`void (window.late = room.ask("append x 3"))`, nil)
 	ask(others[0], "append x 4", "")

@@ -47,7 +47,7 @@ func TestShardsInTabs(t *testing.T) {
 	})()`)
 	waitText(t, first, `lab-operations [data-state="waiting"]`, "append", loadTimeout)
 	wantReadable(t, first, "shards")
-	first.labPress("section.trouble", "Restart S1")
+	first.labPress("lab-seat:last-child", "Restart")
 	var value string
 	if err := first.evalWithin(labBuildTimeout, "window.late", &value); err != nil || value != "12" {
 		t.Errorf("the key that has waited is %q, %v", value, err)

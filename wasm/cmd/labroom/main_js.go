@@ -135,7 +135,7 @@ func (t *tab) open() error {
 // roomConfig returns the Config whose callbacks connect the Room to the student's program and the page.
 func (t *tab) roomConfig() Config {
 	return Config{
-		Seats: len(t.ids), Me: t.seat, Headless: t.page.Extra,
+		Seats: len(t.ids), Me: t.seat, Extra: t.page.Extra,
 		Send:    func(seat int, message []byte) bool { return t.mesh.Send(t.ids[seat], message) },
 		Deliver: func(seat int, frame []byte) { t.post("frame", seat, browser.Array(frame)) },
 		Down:    func(seat int) { t.post("down", seat) },

@@ -20,8 +20,9 @@ const (
 type Config struct {
 	// Seats is the number of seats. Me is the seat of this tab, from 0.
 	Seats, Me int
-	// Headless is set if nothing displays this Room. It then skips decoding the state of the other servers.
-	Headless bool
+	// Extra is set if the seat runs in another seat's tab. Nothing displays such a Room, so it skips decoding the state
+	// of the other servers.
+	Extra bool
 	// Send sends a message of at most MaxMessage bytes to the tab on a seat. It returns false if the message was
 	// dropped.
 	Send func(seat int, message []byte) bool
@@ -46,6 +47,8 @@ type Digest struct {
 	// Raft is the server's state. If the server is not running, Raft is nil and Trouble gives the reason.
 	Raft    *room.Digest `json:"raft"`
 	Trouble string       `json:"trouble"`
+	// Extra is set if the server has no tab of its own, but runs in another server's.
+	Extra bool `json:"extra,omitempty"`
 }
 
 // A Room is one seat's view of a lab room. Its methods do not block.
@@ -59,7 +62,9 @@ type Room struct {
 }
 
 // NewRoom returns a Room without connections.
-func NewRoom(cfg Config) *Room { return &Room{cfg: cfg, seats: make([]Seat, cfg.Seats)} }
+func NewRoom(cfg Config) *Room {
+	return &Room{cfg: cfg, own: Digest{Extra: cfg.Extra}, seats: make([]Seat, cfg.Seats)}
+}
 
 // SendDigest sends this seat's digest to the others. Call it every digestInterval.
 func (r *Room) SendDigest() {
@@ -138,7 +143,7 @@ func (r *Room) Receive(from int, b []byte) {
 	case msgDigest:
 		d := &Digest{}
 		var into any = d
-		if r.cfg.Headless {
+		if r.cfg.Extra {
 			into = &struct {
 				Program *Program
 				Cuts    *Cuts
@@ -222,7 +227,7 @@ func (r *Room) run(number uint64, packed []byte) {
 	newer := number > r.share.Number
 	if newer {
 		r.share = share{Program: Program{number, len(packed)}, packed: packed}
-		r.own = Digest{Program: r.share.Program, Cuts: r.own.Cuts}
+		r.own = Digest{Program: r.share.Program, Cuts: r.own.Cuts, Extra: r.cfg.Extra}
 	}
 	r.mu.Unlock()
 	if newer {

@@ -139,6 +139,22 @@ func TestProgramReachesEveryTab(t *testing.T) {
 	})
 }
 
+func TestOtherTabsKnowThatAServerIsAnExtra(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tabs := openTabs(t, 3, 0)
+		cfg := tabs[2].cfg
+		cfg.Extra = true
+		tabs[2].Room = NewRoom(cfg)
+		must.Succeed(t, tabs[0].Offer(5, []byte("program")))
+		runFor(time.Second, tabs...)
+		for n, seat := range tabs[1].View().Seats {
+			if seat.Digest.Program.Number != 5 || seat.Digest.Extra != (n == 2) {
+				t.Errorf("S1 has this digest of S%d: %+v", n, seat.Digest)
+			}
+		}
+	})
+}
+
 // If the only tab with the newest program is closed in the middle of sending that program, a new tab gets the program
 // that the other tabs run.
 func TestProgramLostWithItsOnlyTab(t *testing.T) {

@@ -3,6 +3,7 @@
 
 import { count, duration } from "../../ui/labels";
 import type { RoomState } from "./api";
+import { commandsOf } from "./commands";
 import { crashedByUser } from "./labels";
 import type { RoomModel, Status } from "./model";
 import { type Group, raftOf } from "./quorum";
@@ -85,11 +86,11 @@ const sentences = (...all: (string | false)[]) => all.filter((text) => text).joi
 
 /** Returns the banner's advice while the room is starting, or if the student's program has an error. */
 function startupAdvice(model: RoomModel, state: RoomState): Advice | undefined {
-  const { server, loading } = model.parts;
+  const { server, withoutProgram } = model.parts;
   if (state.ended) return { text: `This tab could not join the room: ${state.ended}.`, tone: "failed" };
   if (!server.canRun && !server.why.line && !model.own?.program.number) {
     if (state.arrived > 0) return { text: `Receiving the program: ${Math.round(100 * state.arrived)}%` };
-    return { text: loading || "This room has no program yet. Press “Run it in tabs” in the lab." };
+    return { text: withoutProgram };
   }
   const seats = model.localSeats;
   for (const seat of seats) {
@@ -117,9 +118,8 @@ function startupAdvice(model: RoomModel, state: RoomState): Advice | undefined {
 function restart(model: RoomModel, stopped: readonly number[]): Pick<Advice, "action"> {
   const seat = stopped.find((seat) => model.canRestart(seat)) ?? stopped.find((seat) => !model.seats[seat]?.up);
   if (seat === undefined) return {};
-  return model.canRestart(seat)
-    ? { action: { label: `Restart S${seat}`, run: () => model.restart(seat) } }
-    : { action: { label: `Open a tab for S${seat}`, run: () => model.parts.openTab(seat) } };
+  if (model.local(seat)) return { action: { label: `Restart S${seat}`, run: () => model.restart(seat) } };
+  return openTab(model, model.lastKnown[seat] ? `Reopen S${seat}` : `Open a tab for S${seat}`, seat);
 }
 
 /**
@@ -173,9 +173,18 @@ function faultAdvice(model: RoomModel, state: RoomState): Situation | undefined 
   return {
     text: `${size}, which is enough.`,
     lead,
-    remarks: sentences(remarks, unreachableReason(model, state)),
+    remarks: sentences(!sharding && survivalText(model, state, stopped[0]!), remarks, unreachableReason(model, state)),
     ...restart(model, stopped),
   };
+}
+
+/** Names the newest command that a stopped server had applied, if the present leader has applied it too. */
+function survivalText(model: RoomModel, state: RoomState, stopped: number): string | false {
+  const { leader } = model.groups[0]!,
+    commands = commandsOf(model, state);
+  const isAtLeader = (i: number) => commands[leader]?.[i]?.mark === "committed";
+  const survivor = commands[stopped]!.filter(({ mark }, i) => mark === "committed" && isAtLeader(i)).at(-1);
+  return survivor !== undefined && `“${survivor.text}” has survived.`;
 }
 
 /** Names the shards that are unavailable because of a group. */
@@ -207,7 +216,7 @@ function withoutFault(model: RoomModel, state: RoomState): Advice {
   return { ...step, text: `${step.text} ${text}`, tone: "warning" };
 }
 
-/** Suggests an experiment for a cluster without faults. */
+/** Leads through the story of the first page: write, give each server a tab, and close the leader's. */
 function nextStep(model: RoomModel, state: RoomState): Advice {
   const { sharding, groups } = model;
   if (sharding) return nextWithShards(model, sharding);
@@ -223,8 +232,14 @@ function nextStep(model: RoomModel, state: RoomState): Advice {
     return { text: `${text} Give it something to replicate.`, ...action };
   }
   if (model.seats.length < 3) return { text };
-  const action = { label: "Cut off the leader", run: () => model.disconnect(leader, true) };
-  return { text: `${text} What happens if the others cannot reach it?`, action };
+  const extra = model.seats.findIndex(({ digest }) => digest?.extra);
+  if (extra >= 0)
+    return {
+      text: `${text} To be closed alone, each server needs a tab of its own.`,
+      ...openTab(model, `Open a tab for S${extra}`, extra),
+    };
+  const where = leader === state.me ? "Close this tab, and look at another one" : "Close its tab, which has a ★";
+  return { text: `${text} What happens without it? ${where}.` };
 }
 
 function nextWithShards(model: RoomModel, { groups, shards }: Sharding): Advice {
@@ -258,6 +273,9 @@ function nextWithShards(model: RoomModel, { groups, shards }: Sharding): Advice 
 
 const enter = (model: RoomModel, label: string, line: string) => ({
   action: { label, run: () => model.entered.emit(line) },
+});
+const openTab = (model: RoomModel, label: string, seat: number) => ({
+  action: { label, run: () => model.parts.openTab(seat) },
 });
 const toggleWriting = (model: RoomModel, label: string) => ({
   action: { label, run: () => void model.toggleWriting() },

@@ -129,6 +129,8 @@ export interface Digest {
   /** null if the server is not running, in which case trouble gives the reason. */
   raft: Raft | null;
   trouble: string;
+  /** True if the server has no tab of its own, but runs in another server's. */
+  extra?: boolean;
 }
 
 export interface Seat {

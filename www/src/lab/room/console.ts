@@ -1,6 +1,6 @@
 // The console of a lab room. It sends each line to the student's Clerk or, for a bare Raft, to Start.
 
-import { h } from "../../ui/dom";
+import { h, set } from "../../ui/dom";
 import { CommandLine } from "../../room/elements/command-line";
 import type { RoomModel } from "./model";
 
@@ -15,6 +15,7 @@ export class RoomConsole extends CommandLine {
       const now = model.sharding ? "shards" : model.hasDatabase ? "database" : "Raft";
       if (now === this.#programKind) return;
       this.#programKind = now;
+      set(this, "data-uncommitted", now === "Raft"); // Start returns before its command is committed
       if (now === "shards") {
         this.offer(["put x 1", "get x", "join 2", "move 7 2", "leave 2", "help"], "each key belongs to one shard");
       } else if (now === "database") {

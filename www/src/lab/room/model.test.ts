@@ -43,7 +43,7 @@ function setUp(
     extras: new Map(),
     openTab: () => {},
     send: (message) => told.push(message),
-    loading: "",
+    withoutProgram: "",
     signaling: true,
     webRTC: true,
     ...parts,
@@ -68,7 +68,7 @@ function setUp(
 
 test("the advice follows a leader that is cut off, until the network is healed", () => {
   const { model, told, update } = setUp([seat(2, true), seat(3, false), seat(3, true)]);
-  advise(model).action!.run();
+  model.disconnect(2, true);
   assert.deepEqual(told.splice(0), [
     ["cut", 2, 0, true],
     ["cut", 2, 1, true],
@@ -370,6 +370,30 @@ function applied(leader: boolean, commands: string[], more = {}): Seat {
 const drawn = (model: RoomModel) =>
   commandsOf(model, model.state!).map((all) => all.map(({ text, mark }) => `${text} ${mark ?? "?"}`).join(", "));
 
+test("in every tab, the advice leads from a command to closing the leader, and to reopening it", () => {
+  const asExtra = (seat: Seat): Seat => ({ ...seat, digest: { ...seat.digest!, extra: true } });
+  const [leader, follower] = [applied(true, ["hello"]), applied(false, ["hello"])];
+  for (const me of [0, 1]) {
+    const opened: number[] = [];
+    const { model, update } = setUp([], { openTab: (n) => opened.push(n), ...(me === 0 && { startExtra: () => {} }) });
+    const after = (...seats: Seat[]) => {
+      update({ seats, me });
+      const { text, action } = advise(model);
+      if (action?.label !== "Send a command") action?.run();
+      return `${text} [${action?.label ?? ""}]`;
+    };
+    assert.match(after(applied(false, []), applied(false, []), asExtra(applied(true, []))), /\[Send a command\]/);
+    assert.match(after(follower, follower, asExtra(leader)), /needs a tab of its own\. \[Open a tab for S2\]/);
+    assert.match(after(leader, follower, follower), me === 0 ? /Close this tab/ : /Close its tab/);
+    assert.match(after(follower, follower, leader), /^S2 is the leader.* Close its tab, which has a ★\. \[\]/);
+    assert.doesNotMatch(after(follower, follower, vacant), /survived/);
+    assert.doesNotMatch(after(applied(true, [], { term: 2 }), follower, vacant), /survived/);
+    assert.doesNotMatch(after(applied(true, ["other"], { term: 2 }), applied(false, []), vacant), /survived/);
+    assert.match(after(applied(true, ["hello"], { term: 2 }), follower, vacant), /“hello” has survived\. \[Reopen S2/);
+    assert.deepEqual(new Set(opened), new Set([2]));
+  }
+});
+
 test("a command that stays pending says what it waits for", async () => {
   const { model, update } = setUp([applied(true, []), applied(false, []), applied(false, [])], {
     answer: () => "index 1, term 1",
@@ -469,7 +493,7 @@ test("the banner begins with the latest event, and drops what is no longer true"
   after(vacant, restarted(["a"], { term: 2, leader: true }), restarted(["a"], { term: 2 }));
   assert.equal(
     after(vacant, restarted(["a", "b"], { term: 2, leader: true }), restarted(["a"], { term: 2 })),
-    "S1 leads the majority in term 2. The cluster has 2 of 3 servers running, which is enough.",
+    "S1 leads the majority in term 2. The cluster has 2 of 3 servers running, which is enough. “a” has survived.",
   );
 });
 

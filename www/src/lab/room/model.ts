@@ -33,8 +33,8 @@ export interface RoomDependencies {
   openTab(seat: number): void;
   /** Sends a message to the room's program. */
   send(message: ToProgram): void;
-  /** The text to show while the student's program is loading, or "" if no program is expected. */
-  loading: string;
+  /** The text to show until this tab has the student's program. */
+  withoutProgram: string;
   /** Tabs of different browsers can connect only if the site has a signaling server and the browser has WebRTC. */
   signaling: boolean;
   webRTC: boolean;

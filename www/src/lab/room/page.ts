@@ -42,7 +42,7 @@ export function drawRoom(model: RoomModel, server: RoomServer, expected?: Layout
   const banner = bannerOf(model),
     variables = variablesOf(model),
     printed = outputOf(server);
-  const hint = h("p", {}, "Select a server to crash it or cut it off. All but this tab's own can move to a new tab.");
+  const hint = h("p", {}, "Select a server to crash it or cut it off.");
   document.body.append(
     h(
       "tabraft-header" as "div",

@@ -54,17 +54,19 @@ const model: RoomModel = new RoomModel({
   // noopener gives the new tab its own process, so that tabs do not slow each other down.
   openTab: (seat) => void window.open(`${model.state!.link}&server=${seat}`, "_blank", "noopener"),
   ...(hosts && { startExtra }),
-  loading: awaitsEditor
-    ? "Waiting for your program. If it does not arrive, check the editor for compile errors."
-    : demo
-      ? "Loading the sharded database…"
-      : "",
+  withoutProgram: textWithoutProgram(),
   signaling: signalAddress() !== "",
   webRTC: hasWebRTC(),
 });
 /** The demo's two groups are drawn from the start, so that the picture does not change once its servers run. */
 const demoGroups = [0, 3].map((first) => [first, first + 1, first + 2]);
 const groups = drawRoom(model, server, demo ? demoGroups : undefined);
+
+function textWithoutProgram(): string {
+  if (awaitsEditor) return "Waiting for your program. If it does not arrive, check the editor for compile errors.";
+  if (demo) return "Loading the sharded database…";
+  return isNew ? "This room has no program yet. Press “Run it in tabs” in the lab." : "Waiting for the room's program…";
+}
 
 /**
  * Starts an instance of the room's program (wasm/cmd/labroom). `seat` is the seat that it should take, or -1 for any.
