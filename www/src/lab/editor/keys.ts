@@ -14,6 +14,9 @@ export interface Commands {
   rename(): unknown;
 }
 
+/** For this many milliseconds after Escape, Tab leaves the editor. CodeMirror itself uses the same time. */
+const leavingTime = 2000;
+
 const isMac = /Mac|iPad/.test(navigator.platform);
 
 /** Returns a text with its key names replaced by their Mac equivalents. */
@@ -73,6 +76,12 @@ export function keys(commands: Commands): cm.Extension {
   return [
     focusAfterDialog(),
     cm.EditorView.clickAddsSelectionRange.of(({ altKey }) => altKey),
+    // CodeMirror lets Tab leave only after an Escape that had nothing else to do, such as to clear the selection.
+    cm.EditorView.domEventObservers({
+      keydown({ key }, view) {
+        if (key === "Escape") view.setTabFocusMode(leavingTime);
+      },
+    }),
     cm.EditorView.domEventHandlers({
       keydown({ key, code, altKey, shiftKey, ctrlKey, metaKey }) {
         // On a Mac, Shift-Alt-F produces the character Ï, which CodeMirror's keymaps treat as text input.
