@@ -117,7 +117,7 @@ func TestTeachersJourney(t *testing.T) {
 	teacher.clickText(".primary", "Send everyone to gap 1")
 	waitText(t, student, ".path", "Gap 1: When to vote", loadTimeout)
 	waitText(t, teacher, "class-board", "Nobody needs help", spreadTimeout)
-	student.clickText("lab-tests .run", "Run part A")
+	student.clickText("lab-tests .run", "Check gap 1")
 	waitText(t, teacher, ".problems", "InitialElection fails", labBuildTimeout)
 	waitText(t, teacher, ".problems", "Gap 1 is not filled in yet", spreadTimeout)
 	waitText(t, teacher, "class-board tbody", "0 of 28", spreadTimeout)

@@ -209,6 +209,7 @@ func TestEditorAtAnEmptyGapOfTheDatabase(t *testing.T) {
 	})
 	tb.press("// typed")
 	tb.waitWord("typed")
+	tb.clickText(".files [aria-selected=true]", "") // unfolds the other files
 	var got struct {
 		Indented bool
 		Tabs     string

@@ -53,7 +53,6 @@ func TestReplacingTheRaftKeepsTheServices(t *testing.T) {
 	for i, replace := range []func(){
 		func() { tb.fileMenu("the course's empty skeleton") },
 		func() { tb.leaveBy(`location.assign(link)`) },
-		func() { tb.labPress(".path", "Use the skeleton") },
 		func() {
 			tb.fileMenu("Earlier versions")
 			tb.labPress("dialog.versions li:last-child", "Restore")
@@ -78,7 +77,7 @@ func TestLabFromTheSkeleton(t *testing.T) {
 	t.Parallel()
 	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
 	tb.eval(`void (navigator.storage.persist = async () => (window.asked = true))`, nil)
-	tb.labPress(".path", "Use the skeleton")
+	tb.fileMenu("the course's empty skeleton")
 	const skeleton = "raft.go util.go persister.go"
 	tb.waitFiles(skeleton)
 	waitTrue(t, tb, "the request for persistent storage", loadTimeout, `window.asked === true`)

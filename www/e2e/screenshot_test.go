@@ -74,7 +74,7 @@ func TestScreenshot(t *testing.T) {
 		teacher.chooseActivity("Gap 1:")
 		teacher.clickText(".send", "Send everyone to gap 1")
 		for _, student := range students[:2] {
-			student.clickText("lab-tests .run", "Run part A")
+			student.clickText("lab-tests .run", "Check gap 1")
 		}
 		waitText(t, teacher, "class-board", "2 need help", labBuildTimeout)
 		teacher.view(1200, 640, "light")

@@ -77,7 +77,7 @@ var labWalk = walk{
 		`press(".gaps button")`,
 		`press(".files button")`,
 		`pick(document.querySelectorAll(".files button")).click()`, // as a search or F12 does, into any folder
-		`press(".parts .segments button")`,
+		`press(".start button", "Show the tests"); press(".parts .segments button")`,
 		`press(".test-names button")`,
 		`press(".statements button")`,
 		`await follow(pick(["#gap=2", "#gap=8", "#gap=12", "#part=E", "#part=F"]))`,
@@ -94,9 +94,9 @@ var labWalk = walk{
 		document.querySelector("dialog[open]")?.close();
 		const file = text(".files [aria-selected=true]");
 		const [tab, part, task, test] = {
-			kvraft: [/^Database/, /E$/, /^Gap 1[0-5]:/, /4[A-C]$|^$/],
-			shardkv1: [/^Shards/, /F$/, /^Gap (1[6-9]|2\d):/, /5[A-D]$|^$/],
-		}[file.split("/")[0]] ?? [/^Raft/, /[A-D]$/, /^(Gap \d|Part [A-D]):/, /2[A-D]$|^$/];
+			kvraft: [/^Database/, /E$|gap 1[0-5]$/, /^Gap 1[0-5]:/, /4[A-C]$|^$/],
+			shardkv1: [/^Shards/, /F$|gap (1[6-9]|2\d)$/, /^Gap (1[6-9]|2\d):/, /5[A-D]$|^$/],
+		}[file.split("/")[0]] ?? [/^Raft/, /[A-D]$|gap \d$/, /^(Gap \d|Part [A-D]):/, /2[A-D]$|^$/];
 		const wrong = [
 			[tab, text(".chapters [aria-current]")], [part, text(".start .run")],
 			[task, text(".path strong, .part-steps h2")], [test, all("lab-test")[0]?.id ?? ""],
@@ -105,7 +105,7 @@ var labWalk = walk{
 		if (!text(".gaps [aria-current]") !== !text(".path strong")) return "the gap is not in the list";
 		return (sessionStorage.written ?? "").split("\n").find((line) => !lab.save().includes(line)) ?? true`,
 	shown: `[text(".files [aria-selected=true], .path strong, .start .run, .part-steps h2, lab-test h2, .from-link"),
-		text(".test-names button"), lab.save()]`,
+		[...document.querySelectorAll(".test-names button:not([hidden])")].map((e) => e.textContent), lab.save()]`,
 }
 
 // The lab's task, tests and selected tab follow from the open file, both with gaps and from the skeleton.

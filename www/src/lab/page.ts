@@ -98,6 +98,7 @@ export function drawPage(
   );
   main.prepend(h("h1", { class: "offscreen" }, "Write your Raft")); // not in the header, which is hidden in debug mode
   followDebugMode(main, editor, model);
+  foldFileTabs(editor, model);
   bench.addEventListener("copylink", (event) => void workspace.copyLink((event as CustomEvent<string>).detail));
   bench.addEventListener("runintabs", runInTabs);
   bench.addEventListener("addservice", () => {
@@ -120,6 +121,15 @@ export function drawPage(
     { capture: true },
   );
   return { workspace, editor, figure };
+}
+
+/** The debugger and a gap need one file at a time, so they show only its tab, which unfolds the others. */
+function foldFileTabs(editor: CodeEditor, { debug, files, gaps, runs }: Model): void {
+  const draw = () => {
+    const isAtGap = gaps.current()?.file === files.open && gaps.next(gaps.stepsIn(files.folder)) !== undefined;
+    set(editor, "data-one-file", debug.active || isAtGap);
+  };
+  for (const emitter of [debug.changed, files.changed, gaps.changed, runs.changed]) emitter.on(draw);
 }
 
 /** Switches the layout between the normal view (editor and tests) and the debugger. */

@@ -310,8 +310,7 @@ export class CodeEditor extends HTMLElement implements Commands {
     const tabOf = (name: string) => {
       const folder = partOf(name) ? `${partOf(name)}/` : "";
       const choose = () => {
-        // The debugger shows only the open file's tab, which unfolds the others.
-        const unfolds = name === this.#open && !!this.closest("[data-debug]") && !this.#tabs.matches(".unfolded");
+        const unfolds = name === this.#open && this.hasAttribute("data-one-file") && !this.#tabs.matches(".unfolded");
         this.#files.choose(name);
         if (!this.#tabs.classList.toggle("unfolded", unfolds)) this.#view.focus();
       };

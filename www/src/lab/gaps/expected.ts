@@ -109,7 +109,7 @@ export function expected({ gaps, runs, files }: Model): HTMLElement {
       void pack(scene.commands).then((packed) => {
         frame.src = at(`embed/?gap=${gap.number}#s=${packed}&first=0&at=${Number.MAX_SAFE_INTEGER}`);
       });
-      return [h("h2", {}, "What should happen"), h("p", {}, scene.caption), frame];
+      return [h("p", {}, scene.caption), frame];
     });
   };
   for (const emitter of [gaps.changed, runs.changed, files.replaced]) emitter.on(draw);

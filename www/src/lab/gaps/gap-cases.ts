@@ -27,7 +27,10 @@ export function gapCases({ gaps, files, runs }: Model): HTMLElement {
     yours = h("th", { scope: "col" }),
     hints = h("div", { class: "hints", "aria-live": "polite" });
   const goToLine = button("", () => code && files.show(code)),
-    hint = button("Hint", () => gaps.hint(gaps.current()!));
+    hint = button("Hint", () => {
+      gaps.hint(gaps.current()!);
+      hints.scrollIntoView({ block: "nearest" });
+    });
   const head = h("thead", {}, h("tr", {}, question, h("th", { scope: "col" }, "Expected"), yours));
   const actions = h("div", { class: "actions" }, goToLine, hint);
   const details = h("details", {}, h("summary", {}, title), why, h("table", {}, head, rows), hints, actions);

@@ -20,17 +20,13 @@ export function gapPath(workspace: Workspace): HTMLElement {
     task = h("span"),
     lesson = h("a", { target: "_blank", rel: "noopener", title: "The lesson about this rule" }),
     introduction = button("Introduction", () => showIntroduction(files.service), { class: "link" });
-  const skeleton = button("Use the skeleton", () => void workspace.startOver(1), {
-    class: "skeleton",
-    title: "Write all of Raft yourself, from the course's empty skeleton",
-  });
   const unfinished = h("span"),
     toRaft = button("Go to your Raft", () => gaps.resume(""), { class: "link" }),
     warning = h("p", { class: "warning" }, unfinished, " ", toRaft);
   const tabs = h("nav", { class: "chapters segments", "aria-label": "Parts of the lab" });
   tabs.append(...parts.map(({ tab }) => tab));
   const text = h("p", {}, title, " ", task, " ", lesson, " ", introduction);
-  const row = h("div", {}, tabs, steps, skeleton);
+  const row = h("div", {}, tabs, steps);
   const element = h("section", { class: "path", "aria-label": "Your task" }, row, text, warning);
   const draw = () => {
     const current = gaps.current(),
@@ -59,7 +55,6 @@ export function gapPath(workspace: Workspace): HTMLElement {
     warning.hidden = here === "" || (unsolved === 0 && runs.replicates);
     const lack = unsolved > 0 ? count(unsolved, "unsolved gap") : "not passed part B yet";
     say(unfinished, `These tests can fail because your Raft has ${lack}.`);
-    skeleton.hidden = files.readOnly || here !== "" || !current || unsolved < all.length;
     if (!current) return;
     say(title, `Gap ${current.number}: ${current.title}.`);
     say(task, current.rule);

@@ -147,6 +147,13 @@ export class Gaps {
     return find(this.#chosen) ?? find(this.#visited[folder]) ?? this.next(steps) ?? steps.at(-1);
   }
 
+  /** The gap that a run of the chosen part checks: the current one, until it is solved and its test has passed. */
+  get inProgress(): Step | undefined {
+    const gap = this.current();
+    if (!gap || this.runs.find(gap.test)?.test.part !== this.runs.part) return undefined;
+    return gap.done && this.runs.passed(gap.test) ? undefined : gap;
+  }
+
   /** Returns the first unsolved gap. */
   next(steps = this.steps()): Step | undefined {
     return steps.find(({ done }) => !done);

@@ -39,6 +39,9 @@ export class TestRunner extends HTMLElement {
   #summary = h("p", { class: "summary", role: "status" });
   #next = button("", () => this.#goToNext(), { class: "next" });
   #nextGap: Step | undefined;
+  /** While a gap shows its picture, this button stands for the parts, the tests, the seeds and the checklist. */
+  #showTests = button("Show the tests", () => this.#unfold(), { class: "quiet" });
+  #wantsTests = false;
   /** Says which details the teacher withholds. */
   #withheld = h("p", { class: "closed" });
   /** The settings for "Many seeds". */
@@ -79,6 +82,9 @@ export class TestRunner extends HTMLElement {
     let shown: readonly TestRuns[] = [];
     let debugged: object | undefined;
     this.#seeds = this.#buildSeedSettings();
+    const list = testList(model);
+    // The list must not vanish under the hands of a student who uses it.
+    list.addEventListener("click", () => (this.#wantsTests = true), { capture: true });
     this.append(
       h(
         "section",
@@ -86,14 +92,14 @@ export class TestRunner extends HTMLElement {
         h(
           "div",
           { class: "start" },
-          h("div", { class: "actions" }, this.#run, this.#stop, this.#runAll),
+          h("div", { class: "actions" }, this.#run, this.#stop, this.#runAll, this.#showTests),
           this.#summary,
           this.#withheld,
           this.#bar,
           this.#next,
           this.#seeds,
         ),
-        testList(model),
+        list,
       ),
       tests,
     );
@@ -132,6 +138,12 @@ export class TestRunner extends HTMLElement {
     runs.revealed.on(() => panels.get(runs.selected!)!.focus());
     files.settled.on(() => runs.changed.emit()); // the results are now outdated
     draw();
+  }
+
+  #unfold(): void {
+    this.#wantsTests = true;
+    this.#draw();
+    this.querySelector<HTMLElement>(".test-names button:not([hidden])")?.focus();
   }
 
   #buildSeedSettings(): HTMLElement {
@@ -195,12 +207,17 @@ export class TestRunner extends HTMLElement {
     const { runs } = this.#model,
       { part, chosen, idle, planned, done, compiling, complete } = runs,
       refused = !compiling && this.#model.builds.notRunReason;
-    say(this.#run, part === "" ? "Run all parts" : `Run part ${part}`);
+    const gap = this.#model.gaps.inProgress,
+      isFolded = gap !== undefined && runs.selected === undefined && idle && !this.#wantsTests;
+    set(this, "data-folded", isFolded);
+    this.#showTests.hidden = !isFolded;
+    if (gap) say(this.#run, `Check gap ${gap.number}`);
+    else say(this.#run, part === "" ? "Run all parts" : `Run part ${part}`);
     say(this.#repeatPart, part === "" ? "Repeat all parts" : `Repeat part ${part}`);
     say(this.#repeatTest, `Repeat ${runs.selected?.test.name}`);
     this.#repeatTest.hidden = !runs.selected;
     say(this.#runAll, complete ? `All ${complete.length}` : "");
-    this.#runAll.hidden = part === "" || !idle || !complete;
+    this.#runAll.hidden = part === "" || !idle || !complete || isFolded;
     this.#stop.hidden = idle;
     let text = this.#summaryText();
     const { wrong } = this.#model.gaps;
