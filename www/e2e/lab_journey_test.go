@@ -13,15 +13,21 @@ import (
 	"tabraft/raft/testkit/tier"
 )
 
-// A student goes from the skeleton through parts A and B, looks at the other parts on the way, runs the Raft in three
-// tabs, closes its leader, and goes on to the service. Everything is done with the mouse and the keyboard.
+// A student takes the tour and lesson 1, and solves gap 1. Then the student goes from the skeleton through parts A and
+// B, looks at the other parts on the way, runs the Raft in three tabs, closes its leader, and goes on to the service.
+// Everything is done with the mouse and the keyboard, and only the first page's address is typed.
 func TestJourneyOfAStudent(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	b := startBrowser(t, browserOptions{})
-	tb := b.openLab(staticFiles(t))
-	tb.clickText(".path button", "Use the skeleton")
+	tb := followTourToLessons(t, b.open(staticFiles(t)))
+	followLessonToLab(t, tb)
+	solveFirstGap(t, tb)
+
+	tb.clickText(".file-menu button", "File")
+	tb.clickText("[role=menuitem]", "the course's empty skeleton")
 	waitText(t, tb, ".task", "Part A: leader election", loadTimeout)
+	wantShown(t, tb, true, besidesTheGap...)
 
 	// The first draft has a field that Go does not send.
 	raft := raftWithoutPersistence(t)
@@ -45,9 +51,7 @@ func TestJourneyOfAStudent(t *testing.T) {
 	tb.clickText(".parts .segments button", "Part B")
 	tb.clickText("lab-tests .start button.run", "Run")
 	inTabs := tb.waitClickable(".in-tabs button", "Run it in tabs")
-	host := b.adopt(newTab(t, b.pages, func() { tb.click(inTabs) }))
-
-	closeLeaderOfOwnRaft(t, host)
+	closeLeaderOfOwnRaft(t, tb.clickToOpen(inTabs))
 
 	// The service's Clerk does not fail over yet, and the page shows where to go on.
 	tb.front()
@@ -79,40 +83,68 @@ func checkReadOnOwnRaft(t *testing.T, tb *tab, raft string) {
 	wantReadable(t, tb, "unchecked gap")
 }
 
-// closeLeaderOfOwnRaft writes in a room, moves two servers to tabs of their own, and closes the leader.
+const (
+	roomBanner = "section.trouble"
+	roomButton = "section.trouble button.primary"
+)
+
+// closeLeaderOfOwnRaft does what a room's banner asks for: it writes, opens a tab for each server, closes the leader's,
+// and reopens it.
 func closeLeaderOfOwnRaft(t *testing.T, host *tab) {
-	b := host.browser
 	host.front()
-	waitText(t, host, "section.trouble", "is the leader of term", labBuildTimeout)
+	host.clickText(roomButton, "Send a command")
 	waitText(t, host, "h1", "Your Raft", loadTimeout)
-	host.enterUntilDrawn("one", 3)
+	host.repeatUntilDrawn("hello")
+	waitTrue(t, host, "no check mark for a command that was only accepted", loadTimeout, `getComputedStyle(
+		document.querySelector("tabraft-console [data-kind=done] .answer"), "::before").content === "none"`)
 	wantReadable(t, host, "own Raft in tabs")
 	wantSteadyRows(t, host)
+	host.repeatUntilDrawn("hello")
 
 	tabs := []*tab{host}
 	for _, seat := range []string{"S1", "S2"} {
-		host.front()
-		host.clickText("lab-seat summary", seat)
-		moved := b.adopt(newTab(t, b.pages, func() { host.clickText("lab-seat [open] button", "Move to a new tab") }))
+		last := tabs[len(tabs)-1]
+		moved := last.clickToOpen(last.waitClickable(roomButton, "Open a tab for "+seat))
 		moved.front()
 		for _, words := range []string{seat, "restarted without having persisted anything", "Part C"} {
-			waitText(t, moved, "section.trouble", words, labBuildTimeout)
+			waitText(t, moved, roomBanner, words, labBuildTimeout)
 		}
+		moved.repeatUntilDrawn("hello")
 		tabs = append(tabs, moved)
 	}
 
 	var leader *tab
-	waitFor(t, "a leader in one of the tabs", labRunTimeout, func() error {
-		for _, tb := range tabs {
-			if own, err := tb.labRaft(); err == nil && own.Leader {
-				leader = tb
+	waitFor(t, "a tab that asks to be closed", labRunTimeout, func() error {
+		for _, leader = range tabs {
+			leader.front()
+			if text, _ := leader.text(roomBanner); contains(text, "Close this tab") {
 				return nil
 			}
 		}
 		return fmt.Errorf("there is none")
 	})
-	survivor := except(tabs, leader)[0]
+	leader.close()
+	tabs = except(tabs, leader)
+	survivor := tabs[0]
 	survivor.front()
+	for _, words := range []string{"2 of 3 servers running", "leads the majority", "“hello” has survived"} {
+		waitText(t, survivor, roomBanner, words, labRunTimeout)
+	}
+	waitText(t, survivor, "cluster-ring", "away", loadTimeout)
+	wantReadable(t, survivor, "own Raft without its leader")
+
+	reopened := survivor.clickToOpen(survivor.waitClickable(roomButton, "Reopen S"))
+	reopened.front()
+	waitText(t, reopened, roomBanner, "caught up", labBuildTimeout)
+	tabs = append(tabs, reopened)
+	forwardCommand(t, tabs)
+	for _, tb := range tabs {
+		tb.close()
+	}
+}
+
+// forwardCommand types a command in the tab of a follower.
+func forwardCommand(t *testing.T, tabs []*tab) {
 	waitFor(t, "a follower's tab to forward a command", labRunTimeout, func() error {
 		for _, tb := range tabs { // on a busy machine, the leader may have changed
 			if own, err := tb.labRaft(); err == nil && !own.Leader {
@@ -129,15 +161,6 @@ func closeLeaderOfOwnRaft(t *testing.T, host *tab) {
 		}
 		return fmt.Errorf("there is no follower")
 	})
-	leader.close()
-	survivor.front()
-	waitText(t, survivor, "section.trouble", "2 of 3 servers running, which is enough", labRunTimeout)
-	waitText(t, survivor, "section.trouble", "leads the majority", labRunTimeout)
-	waitText(t, survivor, "cluster-ring", "away", loadTimeout)
-	wantReadable(t, survivor, "own Raft without its leader")
-	for _, tb := range except(tabs, leader) {
-		tb.close()
-	}
 }
 
 // wantSteadyRows checks that the last server's row stays in place while the open row above it crashes and restarts, and
@@ -174,23 +197,23 @@ func wantSteadyRows(t *testing.T, tb *tab) {
 	}
 }
 
-// enterUntilDrawn types a command into a lab room's console until the ring shows it as committed at n servers. On a busy
-// machine an election can reject or lose it, and a student would then type it again.
-func (tb *tab) enterUntilDrawn(command string, n int) {
+// repeatUntilDrawn waits until a lab room's ring shows a command as committed at all three servers. On a busy machine an
+// election can reject or lose it, and a student would then type it again.
+func (tb *tab) repeatUntilDrawn(command string) {
 	tb.t.Helper()
 	drawn := fmt.Sprintf(`(async () => {
 		const count = () => [...document.querySelectorAll("cluster-ring .server")].filter((server) =>
 			[...server.querySelectorAll('.command[data-mark="committed"]')].some((c) => c.textContent.includes(%q))).length;
-		for (let i = 0; i < 50 && count() < %d; i++) await new Promise((next) => setTimeout(next, 100));
+		for (let i = 0; i < 50 && count() < 3; i++) await new Promise((next) => setTimeout(next, 100));
 		return count();
-	})()`, command, n)
+	})()`, command)
 	waitFor(tb.t, command+" beside the servers", labRunTimeout, func() error {
-		tb.click("#command")
-		tb.press(command + kb.Enter)
 		var got int
-		if err := tb.tryEval(drawn, &got); err != nil || got == n {
+		if err := tb.tryEval(drawn, &got); err != nil || got == 3 {
 			return err
 		}
+		tb.click("#command")
+		tb.press(command + kb.Enter)
 		return fmt.Errorf("it is beside %d", got)
 	})
 }
