@@ -197,8 +197,8 @@ func wantSteadyRows(t *testing.T, tb *tab) {
 	}
 }
 
-// repeatUntilDrawn waits until a lab room's ring shows a command as committed at all three servers. On a busy machine an
-// election can reject or lose it, and a student would then type it again.
+// repeatUntilDrawn waits until a lab room's ring shows a command as committed at all three servers. On a busy machine
+// an election can reject or lose it, and a student would then type it again.
 func (tb *tab) repeatUntilDrawn(command string) {
 	tb.t.Helper()
 	drawn := fmt.Sprintf(`(async () => {
