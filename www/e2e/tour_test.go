@@ -191,7 +191,7 @@ func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 	successor, _ := c.waitLeader(leadTimeout, 3, survivors...)
 	for _, survivor := range survivors {
 		survivor.front()
-		waitText(t, survivor, tourStep, "Watch the election", spreadTimeout)
+		waitText(t, survivor, tourStep, "Replay, then write", spreadTimeout)
 	}
 	// Another election would replace the replay, so the timeout is now longer than any wait of this test.
 	slowDown(t, 100, survivors)

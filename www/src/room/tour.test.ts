@@ -101,7 +101,7 @@ test("the tour leads through open, write, close, write again, reopen and cut off
     [{}, "2 Write something"],
     [{ writes: 1 }, "3 Close the leader's tab"],
     [{ writes: 1, closed: "B", leader: "" }, "3 Waiting for a leader…"],
-    [{ ...afterElection, writes: 1, closed: "B" }, "4 Watch the election, then write again"],
+    [{ ...afterElection, writes: 1, closed: "B" }, "4 Replay, then write"],
     [{ ...afterElection, writes: 2, closed: "B" }, "5 Bring B back"],
     [{ ...afterElection, writes: 2 }, "6 Cut off the leader"],
     [{ writes: 2, cut: "C", leader: "A", previous: "C" }, "6 Only a majority goes on"],
@@ -114,7 +114,7 @@ test("the tour follows a visitor who closes the leader without writing first", (
   walk(
     "begun",
     [{}, "2 Write something"],
-    [closed, "4 Watch the election, then write"],
+    [closed, "4 Replay, then write"],
     [{ ...closed, writes: 1 }, "5 Bring B back"],
   );
   assert.doesNotMatch(stepAt("begun", closed).text, /survived|each server/);

@@ -187,7 +187,7 @@ function afterClosing({ state, commands, election }: Scene, closed: Member): Ste
       write && write.term < state.term ? ` “${write.text}” survived, because a server without it cannot win.` : "";
   return {
     number: 4,
-    title: `Watch the election, then write${write ? " again" : ""}`,
+    title: "Replay, then write",
     text:
       `A majority elected ${leaderName(state)} in place of ${closed.name}. ` +
       `Each election starts a new term, which is the number in a server's circle.${survived}`,
