@@ -219,7 +219,7 @@ func TestClosingLeaderHandsOver(t *testing.T) {
 	left[0].click(`tabraft-tour [aria-label="End the tour"]`) // which tells of the election in place of the note
 	for _, tb := range left {
 		tb.front()
-		for _, text := range []string{gone + ", handed over leadership and went away. ",
+		for _, text := range []string{gone + ", handed over leadership. ",
 			fmt.Sprintf("was elected in term %d.", next.state().Term), "(2 of 3)", " took "} {
 			waitText(t, tb, "tabraft-election", text, spreadTimeout)
 		}

@@ -49,8 +49,7 @@ function summary(change: Case) {
 test("the summary names the cause of an election", async () => {
   const handover = { handover: true };
   for (const [change, cause] of [
-    [{ election: handover, closedAt: 1 }, "handed over leadership and went away"],
-    [{ election: handover, bear: { reachable: false } }, "handed over leadership and went away"],
+    [{ election: handover, closedAt: 1 }, "handed over leadership"],
     [{ election: handover }, "handed over leadership"],
     [{ closedAt: 30 }, "went away"],
     [{ recordedBear: { cut: true } }, "was cut off"],

@@ -1,7 +1,7 @@
 // Describes a change of leader in two sentences: what happened to the old leader, and how the new one was elected.
 
 import type { Election, State } from "../client/api";
-import { duration, formatList, isAway, nameOf } from "../ui/labels";
+import { duration, formatList, nameOf } from "../ui/labels";
 
 /** view.ElectionRecord in wasm/tab/view/election.go, which describes the fields. */
 export interface ElectionRecord {
@@ -108,9 +108,7 @@ function summarize(election: Election, record: ElectionRecord, state: State): El
   const knowsPrevious = cause || handover ? hasSeenTermBefore(record) : hasSeenLeaderBefore(record);
   if (!knowsPrevious) return { ...facts, previous: undefined, cause: undefined, headline: elected, details: tally };
 
-  // After a handover, the connection may close only when the record has ended.
-  const isGone = cause === "went away" || state.members.some((member) => member.id === previous && isAway(member)),
-    fate = handover ? `handed over leadership${isGone ? " and went away" : ""}` : (cause ?? "lost its leadership");
+  const fate = handover ? "handed over leadership" : (cause ?? "lost its leadership");
   const headline =
     leader === previous
       ? `${name(leader)} was re-elected in term ${term}.`

@@ -45,23 +45,21 @@ export function describePartition(partition: Partition, state: State): { title: 
 
 function newsOfMajority(majority: readonly Member[], state: State): string {
   const leader = majority.find(isLeader);
-  if (leader?.blocked) return `A majority has elected ${leader.name}, which is on the other side.`;
+  if (!leader) return "";
+  if (leader.blocked) return `A majority has elected ${leader.name}, which is on the other side.`;
   // A tab that is cut off, or has missed a term, may not know who the voters are.
   const hasMissedTerm = majority.some(({ term }) => term > state.term);
   if (!reachesMajority(state) || hasMissedTerm) return "";
   // Some of these servers may have joined after the election.
-  const who = majority.length > 2 ? shareOfVoters(majority.length, state) : namesOf(majority),
-    outcome = leader ? `they go on with a newly elected leader, ${leader.name}` : "they will elect a new leader";
-  return `${who} are a majority, so ${outcome}.`;
+  const who = majority.length > 2 ? shareOfVoters(majority.length, state) : namesOf(majority);
+  return `${who} are a majority, so they go on with a newly elected leader, ${leader.name}.`;
 }
 
-/** Returns the end of the sentence about the minority, or "" if it is not known to have had the leader. */
+/** Returns the end of the sentence about the minority, or "" if nothing is known of an old leader in it. */
 function fateOfOldLeader(minority: readonly Member[], state: State): string {
   if (!minority.some(isLeader))
     return minority.some((member) => wasLeader(member, state)) ? ", so the old leader has stepped down" : "";
-  return state.teaching.checkQuorum
-    ? ", so the old leader will step down"
-    : ", but without check-quorum the old leader has not noticed";
+  return state.teaching.checkQuorum ? "" : ", but without check-quorum the old leader has not noticed";
 }
 
 /** Reports whether a member is known to have been the last leader on its side. */

@@ -199,7 +199,7 @@ test("the tour begins again in another room", () => {
 
 test("the tour says that the old leader has stepped down only when it has", () => {
   const text = (cluster: Cluster) => stepAt("cut", cluster).text;
-  assert.match(text({ cut: "B" }), /will elect a new leader.*will step down/);
+  assert.match(text({ cut: "B" }), /^B cannot reach a majority to commit anything.$/);
   assert.match(text({ cut: "B", checkQuorum: false }), /has not noticed/);
   assert.match(text({ ...afterElection, cut: "B" }), /with a newly elected leader, C.*has stepped down/);
   assert.doesNotMatch(text({ servers: "ABCDE", ...afterElection, closed: "B", cut: "E" }), /old leader/);
@@ -210,16 +210,16 @@ test("servers that may have joined after an election are not said to have voted"
 });
 
 test("a server that is closed behind a partition does not count for its side", () => {
-  assert.doesNotMatch(stepAt("cut", { leader: "", cut: "A", closed: "C" }).text, /will elect|are a majority/);
+  assert.equal(stepAt("cut", { leader: "", cut: "A", closed: "C" }).title, "Heal the partition");
 });
 
 test("a tab that may have missed a change of the voters counts no majority", () => {
   assert.match(stepAt("failover", { writes: 2, cut: "A" }).text, /^This tab's side has no majority/);
   assert.match(stepAt("cut", { leader: "C", previous: "A", cut: "A" }).text, /^A majority has elected C, which is on/);
-  const scene = sceneOf({ leader: "", cut: "B" });
-  assert.match(followTour(scene)!.text, /will elect/);
+  const scene = sceneOf({ ...afterElection, cut: "B" });
+  assert.match(followTour(scene)!.text, /are a majority/);
   scene.state.members[2]!.term = 9;
-  assert.doesNotMatch(followTour(scene)!.text, /will elect/);
+  assert.doesNotMatch(followTour(scene)!.text, /are a majority/);
 });
 
 test("a leader that lacks one majority of a joint configuration is not said to reach a majority", () => {

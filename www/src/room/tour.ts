@@ -139,8 +139,7 @@ function obstacleOf(scene: Scene): Detour | undefined {
     return reopen(scene, `Too few servers are left to commit anything, which takes ${majority}.`);
   }
   if (hasUnlistedLeader(state)) return { title: "The members are changing…", text: "" };
-  // A leader may be connected, and not know this server yet, if a leader that was cut off has admitted it.
-  return { title: "Waiting for a leader…", text: "This tab hears from no leader with a majority at the moment." };
+  return { title: "Waiting for a leader…", text: "" };
 }
 
 /** Returns the step that asks for more tabs, until there are enough voters and each has a tab of its own. */

@@ -47,7 +47,7 @@ function checkServer({ id, label, term, commands }: Screen["ring"][number], trut
 
 function tourClaims(truth: Truth, ring: Screen["ring"]): Claims {
   const { leader, self, voters } = truth,
-    { places, teaching } = truth.recorded;
+    { places } = truth.recorded;
   const running = truth.ids.filter((id) => truth.runs(id)),
     winners = leader ? truth.sideOf(leader) : [],
     losers = running.filter((id) => !winners.includes(id));
@@ -77,16 +77,13 @@ function tourClaims(truth: Truth, ring: Screen["ring"]): Claims {
     "Too few servers are left": () => leader === undefined && !truth.isMajority(running),
     "which takes N of N": ({ numbers: [needed, of] }) => needed === Math.floor(of! / 2) + 1,
     "This server has stopped": () => isAbsent(self),
-    "This tab hears from no leader": () => !winners.includes(self) || truth.standing(self).term < term,
     "The leader still reaches a majority": () => leader !== undefined,
     "a majority without NAMES": ({ servers }) => servers.every((id) => losers.includes(id)),
     "This tab's side has no majority": () => !winners.includes(self),
     "NAMES are a majority": ({ servers }) => truth.isMajority(servers) && servers.every((id) => winners.includes(id)),
     "with a newly elected leader, NAME": ({ servers }) => servers[0] === leader,
     "NAME, which is on the other side": ({ servers: [id] }) => truth.leads(id!) && !truth.sideOf(self).includes(id!),
-    "they will elect": () => leader === undefined,
     "NAMES cannot reach a majority": ({ servers }) => servers.every((id) => losers.includes(id)),
-    "the old leader will step down": () => teaching.checkQuorum && losers.some((id) => truth.leads(id)),
     "the old leader has not noticed": () => losers.some((id) => truth.leads(id)),
     "the old leader has stepped down": () => losers.some((id) => truth.hasLed(id) && !truth.leads(id)),
   };
@@ -103,13 +100,14 @@ function noteClaims(truth: Truth, note: string): Claims {
       .at(-1)?.atMs ?? 0;
   return {
     "The last leader, NAME,": ({ servers }) => servers[0] === previous,
-    "and went away": () => truth.stoppedDuring(previous, startOf(previous, term), Infinity),
     ", went away": () => truth.stoppedDuring(previous, startOf(previous, term), startOf(winner, term) + 50),
     "was cut off": () => truth.ranDuring(previous, startOf(previous, term), startOf(winner, term)),
     "NAME was elected in term N": ({ servers }) => servers[0] === winner,
     "NAME was re-elected in term N": ({ servers }) => servers[0] === winner && winner === previous,
-    "Failover took N\\.N s": ({ numbers: [seconds] }) =>
-      1000 * seconds! <= Math.max(0, startOf(winner, term) - truth.lastLedBefore(term)) + failoverSlack,
+    "Failover took (N ms|N\\.N s)": ({ numbers: [whole, tenths] }) => {
+      const ms = tenths === undefined ? whole! : 1000 * whole!;
+      return ms <= Math.max(0, startOf(winner, term) - truth.lastLedBefore(term)) + failoverSlack;
+    },
     "Votes: NAMES": ({ servers }) => servers.every((id) => truth.votedFor(id, term) === winner),
     "NAMES \\(N of N\\)": ({ servers, numbers: [n, of] }) => servers.length === n && 2 * n > of!,
   };
