@@ -88,30 +88,30 @@ const (
 	roomButton = "section.trouble button.primary"
 )
 
-// closeLeaderOfOwnRaft does what a room's banner asks for: it writes, opens a tab for each server, closes the leader's,
-// and reopens it.
+// closeLeaderOfOwnRaft does what a room's banner asks for: it opens a tab for each server, writes, closes the leader's
+// tab, and reopens it. The tabs come first, because this Raft persists nothing.
 func closeLeaderOfOwnRaft(t *testing.T, host *tab) {
 	host.front()
-	host.clickText(roomButton, "Send a command")
+	waitText(t, host, roomBanner, "is the leader of term", labBuildTimeout)
 	waitText(t, host, "h1", "Your Raft", loadTimeout)
-	host.repeatUntilDrawn("hello")
-	waitTrue(t, host, "no check mark for a command that was only accepted", loadTimeout, `getComputedStyle(
-		document.querySelector("tabraft-console [data-kind=done] .answer"), "::before").content === "none"`)
-	wantReadable(t, host, "own Raft in tabs")
 	wantSteadyRows(t, host)
-	host.repeatUntilDrawn("hello")
 
 	tabs := []*tab{host}
 	for _, seat := range []string{"S1", "S2"} {
-		last := tabs[len(tabs)-1]
-		moved := last.clickToOpen(last.waitClickable(roomButton, "Open a tab for "+seat))
+		from := tabs[len(tabs)-1]
+		moved := from.clickToOpen(from.waitClickable(roomButton, "Open a tab for "+seat))
 		moved.front()
 		for _, words := range []string{seat, "restarted without having persisted anything", "Part C"} {
 			waitText(t, moved, roomBanner, words, labBuildTimeout)
 		}
-		moved.repeatUntilDrawn("hello")
 		tabs = append(tabs, moved)
 	}
+	last := tabs[2]
+	last.clickText(roomButton, "Send a command")
+	last.repeatUntilDrawn("hello")
+	waitTrue(t, last, "no check mark for a command that was only accepted", loadTimeout, `getComputedStyle(
+		document.querySelector("tabraft-console [data-kind=done] .answer"), "::before").content === "none"`)
+	wantReadable(t, last, "own Raft in tabs")
 
 	var leader *tab
 	waitFor(t, "a tab that asks to be closed", labRunTimeout, func() error {
@@ -135,7 +135,8 @@ func closeLeaderOfOwnRaft(t *testing.T, host *tab) {
 
 	reopened := survivor.clickToOpen(survivor.waitClickable(roomButton, "Reopen S"))
 	reopened.front()
-	waitText(t, reopened, roomBanner, "caught up", labBuildTimeout)
+	waitText(t, reopened, roomBanner, "is the leader of term", labBuildTimeout)
+	reopened.repeatUntilDrawn("hello")
 	tabs = append(tabs, reopened)
 	forwardCommand(t, tabs)
 	for _, tb := range tabs {

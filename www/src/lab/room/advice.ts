@@ -224,7 +224,11 @@ function nextStep(model: RoomModel, state: RoomState): Advice {
   const { leader } = groups[0]!,
     raft = raftOf(state, leader)!,
     text = `S${leader} is the leader of term ${raft.term}.`;
-  if (raft.database ? raft.database.keys === 0 : raft.index === 0) {
+  const isEmpty = raft.database ? raft.database.keys === 0 : raft.index === 0,
+    extra = model.seats.findIndex(({ digest }) => digest?.extra);
+  // Before part C, a server that moves forgets its log, and its leader may never resend it. So the tabs come first.
+  const isMoveFirst = extra >= 0 && raft.state === 0;
+  if (isEmpty && !isMoveFirst) {
     const action = enter(
       model,
       ...((raft.database ? ["Write a key", "put x 1"] : ["Send a command", "hello"]) as [string, string]),
@@ -232,7 +236,6 @@ function nextStep(model: RoomModel, state: RoomState): Advice {
     return { text: `${text} Give it something to replicate.`, ...action };
   }
   if (model.seats.length < 3) return { text };
-  const extra = model.seats.findIndex(({ digest }) => digest?.extra);
   if (extra >= 0)
     return {
       text: `${text} To be closed alone, each server needs a tab of its own.`,

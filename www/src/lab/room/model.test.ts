@@ -383,6 +383,9 @@ test("in every tab, the advice leads from a command to closing the leader, and t
       return `${text} [${action?.label ?? ""}]`;
     };
     assert.match(after(applied(false, []), applied(false, []), asExtra(applied(true, []))), /\[Send a command\]/);
+    const unsaved = applied(true, [], { state: 0 });
+    assert.match(after(applied(false, []), applied(false, []), asExtra(unsaved)), /\[Open a tab for S2\]/);
+    assert.match(after(applied(false, []), applied(false, []), unsaved), /\[Send a command\]/);
     assert.match(after(follower, follower, asExtra(leader)), /needs a tab of its own\. \[Open a tab for S2\]/);
     assert.match(after(leader, follower, follower), me === 0 ? /Close this tab/ : /Close its tab/);
     assert.match(after(follower, follower, leader), /^S2 is the leader.* Close its tab, which has a ★\. \[\]/);
