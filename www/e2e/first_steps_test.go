@@ -24,10 +24,12 @@ func followTourToLessons(t *testing.T, first *tab) *tab {
 	}
 	second := open(first, "body.up tabraft-welcome .primary", "Open another tab")
 	c.waitCluster(2, first, second)
+	// In slow motion, a busy machine causes no elections of its own, during which the tour hides its button.
+	slowDown(t, 8, []*tab{first, second})
+	c.waitCluster(2, first, second)
 	tb := open(second, tourButton, "Open another tab")
 	tabs := []*tab{first, second, tb}
 	c.waitCluster(3, tabs...)
-	slowDown(t, 8, tabs) // so that a busy machine causes no elections of its own
 	tb.clickText(tourButton, "put color green")
 
 	waitText(t, tb, tourStep, "Close the leader's tab", leadTimeout)
