@@ -118,7 +118,8 @@ func drawScenario(seed uint64) loadScenario {
 	return s
 }
 
-// drawIdleDatabase returns a database with an uneven flush and cheap commands, and a burst that fits after a light load.
+// drawIdleDatabase returns a database with an uneven flush and cheap commands, which gets a light load and then a burst
+// that fits.
 func drawIdleDatabase(seed uint64) loadScenario {
 	r := loadDrawer{rand.New(rand.NewPCG(seed, 1))}
 	database := speed{onDisk: true, overhead: time.Duration(r.between(3, 20) * float64(time.Millisecond))}

@@ -217,8 +217,9 @@ func (r *loadResults) keeps(b loadBounds) bool {
 }
 
 func (r *loadResults) String() string {
-	return fmt.Sprintf("under overload, %.0f %% of the capacity succeed and %.1f %% time out; %.1f %% of a load that fits "+
-		"fail; service is back after a deadline plus %v; %d of %d judged scenarios are unusual, and %d others are exempt",
+	return fmt.Sprintf("under overload, %.0f %% of the capacity succeed and %.1f %% time out; "+
+		"%.1f %% of a load that fits fail; service is back after a deadline plus %v; "+
+		"%d of %d judged scenarios are unusual, and %d others are exempt",
 		100*r.goodput, 100*r.late, 100*r.refused, r.recovery.Round(time.Millisecond), r.unusual, r.judged, r.exempt)
 }
 
@@ -314,7 +315,8 @@ func (p loadPhase) isLasting(known []*attempt) bool {
 	return float64(len(known)) >= 0.4*p.rate*p.duration.Seconds()
 }
 
-// burstFits reports whether a burst needs under a quarter of its deadline, and meets idle servers that know their speed.
+// burstFits reports whether a burst needs under a quarter of its deadline, and meets idle servers that know their
+// speed.
 func (s loadScenario) burstFits(i int) bool {
 	before, burst := s.phases[max(0, i-1)], s.phases[i]
 	isIdle := before.kind == lightLoad && before.speed == burst.speed && before.pause+burst.pause == 0

@@ -83,8 +83,8 @@ func (n noNetwork) Dial(context.Context, string) (net.Conn, error) {
 	return nil, errors.New("no network")
 }
 
-// runAlone starts the only server of a cluster, calls use once it serves, and stops it. It returns the store's commands,
-// or why the server does not serve.
+// runAlone starts the only server of a cluster, calls use once it serves, and stops it. It returns the store's
+// commands, or why the server does not serve.
 func runAlone(t *testing.T, cfg Config, streams bool, use func(*Server)) (values map[string]int, err error) {
 	machine := &store{}
 	cfg.Machine = struct{ node.StateMachine }{machine} // its snapshots are in the log

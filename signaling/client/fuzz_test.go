@@ -58,7 +58,8 @@ func (h *checkingHandler) Signal(from signaling.Peer, payload []byte) {
 }
 
 func (h *checkingHandler) Connection(connected bool, _ error) {
-	if h.connected = connected; !connected {
+	h.connected = connected
+	if !connected {
 		close(h.ended)
 	}
 }

@@ -65,7 +65,8 @@ func TestQuickCheckOfPagesChecksTypes(t *testing.T) {
 	}
 	options := map[string]any{"compilerOptions": map[string]any{"noEmit": true, "lib": []string{"es5"}}}
 	t.Chdir(t.TempDir())
-	for name, content := range map[string]any{"package.json": manifest, "package-lock.json": lock, "tsconfig.json": options} {
+	files := map[string]any{"package.json": manifest, "package-lock.json": lock, "tsconfig.json": options}
+	for name, content := range files {
 		text, err := json.Marshal(content)
 		must.Succeed(t, err)
 		must.Succeed(t, writeFile("www/"+name, string(text)))
