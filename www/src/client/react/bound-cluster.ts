@@ -1,8 +1,8 @@
 // The `cluster` of hooks below <RoomProvider invitation>. Its calls go where their bindings say: see binding.ts.
 
 import type { Definition, Machine, Tabraft } from "tabraft";
+import type { Group } from "./binding";
 import { hasLeft } from "./dispatch";
-import type { Group } from "./group";
 import { hold, isOpen } from "./resources";
 import type { RoomSource } from "./sources";
 
