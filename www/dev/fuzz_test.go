@@ -24,3 +24,17 @@ func TestFuzzingFindsAnInputThatNoSeedHas(t *testing.T) {
 		t.Errorf("%v, saved: %q\n%s", err, saved, out)
 	}
 }
+
+func TestOnlyTheEndOfTheFuzzingTimeIsNoFinding(t *testing.T) {
+	const failed, deadline = "--- FAIL: FuzzA (25.89s)\n", "    context deadline exceeded\n"
+	const saved = "    Failing input written to testdata/fuzz/FuzzA/7b93\n"
+	for output, want := range map[string]bool{
+		failed + deadline + "FAIL\n":         true,
+		failed + deadline + saved + "FAIL\n": false,
+		failed + "    --- FAIL: FuzzA (0.00s)\n        a_test.go:9: context deadline exceeded\nFAIL\n": false,
+	} {
+		if got := endOfTime.MatchString(output); got != want {
+			t.Errorf("%q counts as the end of the time: %v", output, got)
+		}
+	}
+}
