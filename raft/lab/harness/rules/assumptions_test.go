@@ -56,6 +56,25 @@ func TestPreVotesAreNotVotes(t *testing.T) {
 	})
 }
 
+// A pre-vote changes no term, so its sender may repeat it, and its receiver stays behind.
+func TestPreVoteUnderAnotherNameBreaksNoRuleAboutTerms(t *testing.T) {
+	for _, method := range []string{"RequestVote", "PreVote", "Canvass", "StrawVote"} {
+		inScenario(t, func(t *testing.T, p *scenario) {
+			p.elect(0, 1)
+			for range 20 {
+				time.Sleep(time.Second)
+				p.rpc(2, 1, method, voteArgs{2, 2, 0, 0}, &voteReply{1, false})
+			}
+			for _, rule := range []Rule{ElectionInOldTerm, TermNotAdopted} {
+				isFound := slices.ContainsFunc(p.findings, func(f Finding) bool { return f.Rule == rule })
+				if isFound != (method == "RequestVote") {
+					t.Errorf("%s: %s is found: %t", method, rule, isFound)
+				}
+			}
+		})
+	}
+}
+
 // The observer trusts the log indexes in RPCs once a leader sends a command at the index that Start returned for that
 // command.
 func TestIndexesAreConfirmedByCommands(t *testing.T) {

@@ -100,7 +100,7 @@ func (k *leaderChecker) checkRepeatedRequest(c *call, s *server) {
 	isRepeat := c.term == first.term && c.term == s.campaignTerm
 	isLeftOver := s.heard.term > c.term // some Rafts resend a request until it is answered, even after its term
 	if age := k.now - first.at; isRepeat && !isLeftOver && age > maxRetryTime {
-		k.suspect(ElectionInOldTerm, assumeNothing, s.id,
+		k.suspect(ElectionInOldTerm, assumeVotes, s.id,
 			"asked for votes in term %d again; it had first done so %.1f s earlier", c.term, age.Seconds())
 	}
 }

@@ -173,7 +173,7 @@ func (k *voteChecker) checkRefusal(c *call, s *server) {
 	case !k.before(k.lastStartAt, c.deliveredAt-time.Millisecond) || !k.before(s.lastContact, c.deliveredAt-stickiness):
 	case c.reply.term > 0 && c.reply.term < c.term:
 		s.refusedTerm = c.term
-		s.refusal = k.draft(TermNotAdopted, assumeNothing, s.id,
+		s.refusal = k.draft(TermNotAdopted, assumeVotes, s.id,
 			"refused to vote for server %d in term %d; it replied with term %d", c.from, c.term, c.reply.term)
 	default:
 		k.suspect(VoteRefused, assumeNothing, s.id,
