@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"tabraft/raft/testkit/must"
@@ -25,12 +26,16 @@ func startFoxRoom(t testing.TB) *firefoxRoom {
 	return r
 }
 
-// checkConsole fails the test if a tab's console has an error or a warning.
+// checkConsole fails the test if a tab's console has an error or a warning. An attempt to reach the signaling server
+// may be abandoned, but every open tab must then succeed with a later one.
 func (r *firefoxRoom) checkConsole() {
 	r.t.Helper()
+	waitState(r.t, "a connection to the signaling server", rejoinTimeout,
+		func(s State) bool { return s.Signaling == "connected" }, r.live()...)
 	for _, tb := range r.tabs {
 		for _, m := range tb.messages() {
-			if m.Level == "error" || m.Level == "warn" {
+			isComplaint := m.Level == "error" || m.Level == "warn"
+			if isComplaint && !r.isAbandonedHandshake(m.Text) {
 				r.t.Errorf("%v: %v", tb, m)
 			} else {
 				r.t.Logf("%v: %v", tb, m)
@@ -47,7 +52,7 @@ func (r *firefoxRoom) checkBrowserLog() {
 	err := r.chrome(fmt.Sprintf(`Services.console.getMessageArray().filter((m) => m instanceof Ci.nsIScriptError && m.sourceName.startsWith(%q))
 		.map((m) => m.category + ", " + m.sourceName + ":" + m.lineNumber + ": " + m.errorMessage)`, r.server.url), &complaints)
 	must.Succeed(r.t, err)
-	for _, c := range complaints {
+	for _, c := range slices.DeleteFunc(complaints, r.isAbandonedHandshake) {
 		r.t.Errorf("Firefox complains: %s", c)
 	}
 }
@@ -61,7 +66,35 @@ func TestFirefoxThreeTabs(t *testing.T) {
 	waitTrue(t, tabs[0], "storage without files", spreadTimeout, `tabraft.state().storage.kind !== "file"`)
 	r.checkBrowserLog()
 	takeSteps(t, &r.cluster, tabs)
+	r.delayHandshake(tabs[0])
 	r.checkConsole()
+}
+
+// delayHandshake suspends the signaling server until a tab has given up an attempt to connect, as it can on a busy
+// machine.
+func (r *firefoxRoom) delayHandshake(tb *firefoxTab) {
+	r.t.Helper()
+	tb.eval("tabraft.crash()", nil)
+	earlier := len(tb.messages())
+	must.Succeed(r.t, r.server.life.cmd.Process.Signal(syscall.SIGSTOP))
+	tb.eval("void tabraft.restart()", nil)
+	waitFor(r.t, "an attempt to time out", loadTimeout, func() error {
+		for _, m := range tb.messages()[earlier:] {
+			if r.isAbandonedHandshake(m.Text) {
+				return nil
+			}
+		}
+		return fmt.Errorf("the console has %v", tb.messages())
+	})
+	must.Succeed(r.t, r.server.life.cmd.Process.Signal(syscall.SIGCONT))
+}
+
+// isAbandonedHandshake reports whether Firefox says that the WebSocket to the signaling server has not opened. It also
+// does so if the page has closed the socket itself, after client.DialTimeout or because its server stops.
+func (r *firefoxRoom) isAbandonedHandshake(message string) bool {
+	url := "ws://localhost:" + r.server.port + "/signal"
+	return strings.HasSuffix(message, "Firefox can’t establish a connection to the server at "+url+".") ||
+		strings.HasSuffix(message, "The connection to "+url+" was interrupted while the page was loading.")
 }
 
 // The browser is killed, and later closed. Each time the reopened tabs are the same servers, with
