@@ -1,4 +1,4 @@
-# The jobs of .ci/run, the js tier, the fast tier on macOS and Windows, and the newest Go.
+# The jobs of .ci/run, the whole race and js tiers, the fast tier on macOS and Windows, and the newest Go.
 name: test
 
 on:

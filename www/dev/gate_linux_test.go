@@ -25,8 +25,8 @@ func TestGateEndsAtItsFirstFailure(t *testing.T) {
 		{"lint", "test", "", later},
 		{"test", "lint", "", later},
 		{"test-long", "test-browser", "lint test", "test-lab"},
-		{"test-lab", "test-browser", "lint test test-long", ""},
-		{"test-race", "test-browser", "lint test test-long test-lab", ""},
+		{"test-race", "test-browser", "lint test test-long", "test-lab"},
+		{"test-lab", "test-browser", "lint test test-long test-race", ""},
 		{"test-browser", "test-long", "lint test", "test-lab"},
 	} {
 		must.Succeed(t, writeFile("Makefile", c.fails+":; @false\n"+c.hangs+":; @sleep 3600\n%:; @echo ran $@.\n"))

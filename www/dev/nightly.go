@@ -102,7 +102,7 @@ func runRepeatedly(r *testRun, tests []test) error {
 	return r.goTest(r.shell, tests, "-count="+setting("ROUNDS", "12"))
 }
 
-// runInOtherBuilds runs the race and js tiers with the fresh seed. The gate runs only the race tier, with its own.
+// runInOtherBuilds runs the race and js tiers with the fresh seed. The gate runs only a part of the race tier.
 func runInOtherBuilds(r *testRun, _ []test) error {
 	defer func() { r.nightly = true }()
 	r.nightly = false
