@@ -36,8 +36,8 @@ func awaitsReply(pending *event, end time.Duration) query {
 				q.add(guard.Line, q.statementText(guard)).isPlace = true
 			}
 			q.addWaitingCall(pending)
-		default:
-			notElected(q)
+		default: // no condition has seen the vote, so none can be blamed
+			q.addWaitingCall(pending)
 		}
 	}
 }
@@ -50,8 +50,9 @@ func (q *chainBuilder) hasCountedVotes(ran []*record.Execution) bool {
 	skipsOffice := func(e *record.Execution) bool {
 		return e.IsDecision() && skippedBy(e.Decision(), toOffice) != nil && skippedBy(e.Decision(), toElection) == nil
 	}
+	isSentOn := q.replyChannels() != nil
 	responds := func(step *record.Step) bool {
-		wasWoken := q.sendsReplyOn() && step.At-q.event.at <= handOver // a discarded value has no recorded source
+		wasWoken := isSentOn && step.At-q.event.at <= handOver // a discarded value has no recorded source
 		return step == q.event.mark.Step || wasWoken || slices.ContainsFunc(step.Executions(), q.readsReply)
 	}
 	return slices.ContainsFunc(ran, func(e *record.Execution) bool {
@@ -75,30 +76,45 @@ func (q *chainBuilder) waitForVotes(ran []*record.Execution) *record.Execution {
 		}
 		return nil
 	}
-	if e := last(receives); e != nil && q.sendsReplyOn() {
-		return e
+	replyChannels := q.replyChannels()
+	hasReply := func(channel uintptr) bool { return slices.Contains(replyChannels, channel) }
+	receivesReplies := func(e *record.Execution) bool {
+		return receives(e) && slices.ContainsFunc(channelsOf(e), hasReply)
 	}
+	callsWait := func(e *record.Execution) bool { return calls("Wait")(e.Site) }
 	polls := func(e *record.Execution) bool { return calls("Sleep")(e.Site) && q.readsReply(e.LocalGuard()) }
-	return cmp.Or(last(func(e *record.Execution) bool { return calls("Wait")(e.Site) }), last(polls))
+	return cmp.Or(last(receivesReplies), last(callsWait), last(polls))
 }
 
-// sendsReplyOn reports whether the event's step sent on a channel. The statement may have begun before the RPC, as in
+// replyChannels returns the channels on which the event's step sent. The statement may have begun before the RPC, as in
 // votes <- rf.ask(peer).
-func (q *chainBuilder) sendsReplyOn() bool {
+func (q *chainBuilder) replyChannels() (channels []uintptr) {
 	for _, e := range q.event.mark.Step.Executions() {
-		for call := e.Stack; call != nil; call = call.Caller {
+		for call := e; call != nil; call = call.CalledBy.Execution() {
 			if call.Sends {
-				return true
+				channels = append(channels, channelsOf(call)...)
+			}
+			if call.Caller == nil { // the goroutine begins here
+				break
 			}
 		}
 	}
-	return false
+	return channels
+}
+
+// channelsOf returns the addresses of the channels that an execution used.
+func channelsOf(e *record.Execution) (channels []uintptr) {
+	for _, v := range e.Values() {
+		if data := reflect.ValueOf(v.Data); data.Kind() == reflect.Chan {
+			channels = append(channels, data.Pointer())
+		}
+	}
+	return channels
 }
 
 // receives reports whether an execution receives from a channel, also in a select or a range clause.
 func receives(e *record.Execution) bool {
-	isChannel := func(v *record.Value) bool { return reflect.ValueOf(v.Data).Kind() == reflect.Chan }
-	rangesOverChannel := strings.HasPrefix(e.Text, "for ") && slices.ContainsFunc(e.Values(), isChannel)
+	rangesOverChannel := strings.Contains(e.Text, " range ") && channelsOf(e) != nil
 	return !e.Sends && (strings.Contains(e.Text, "<-") || e.Text == "select" || rangesOverChannel)
 }
 

@@ -51,7 +51,7 @@ const asksEveryPeer = "\tfor peer := range rf.peers {\n\t\tif peer != rf.me {\n"
 	"\t\t\tgo rf.askForVote(peer, args, &votes)\n\t\t}\n\t}\n"
 
 // countsLate returns a Raft in which askForVote only adds up the votes. election replaces the loop over the peers, and
-// can call count.
+// can call count. Its ticker both sleeps and receives, and must be blamed for neither.
 func countsLate(name, election string) Mutant {
 	const count = `count := func() {
 		if rf.role == Candidate && rf.currentTerm == args.Term {
@@ -64,6 +64,7 @@ func countsLate(name, election string) Mutant {
 		{"election.go", "import (\n", "import (\n\t\"slices\"\n\t\"sync\"\n"},
 		{"election.go", "\t*votes++\n\trf.becomeLeaderWith(*votes)\n", "\t*votes++\n"},
 		{"election.go", "// askForVote asks", "var _ sync.Locker\n\n// askForVote asks"},
+		{"election.go", "time.Sleep(tick)", "time.Sleep(tick / 2)\n<-time.After(tick / 2)"},
 		{"election.go", asksEveryPeer, count + election + "\n"},
 	}}
 }
@@ -100,6 +101,16 @@ func TestCandidateThatCountsAfterAllRepliesIsShownWhereItWaits(t *testing.T) {
 		source string
 	}{
 		{group, "asked.Wait()"},
+		{countsLate("group-then-channel", `results, asked := make(chan bool, len(others)), sync.WaitGroup{}
+			for _, peer := range others {
+				asked.Go(func() { rf.askForVote(peer, args, &votes); results <- true })
+			}
+			go func() {
+				asked.Wait()
+				<-results
+				`+countUnderLock), "asked.Wait()"},
+		{countsLate("poll-channel", sendsResults+"for len(results) < len(others) {\ntime.Sleep(tick)\n}\n"+
+			countUnderLock), `Call("Raft.RequestVote"`}, // len does not record its channel, so only the call is known
 		{group.withLeadersID(), "asked.Wait()"},
 		{countsLate("channel", sendsResults+"for range others {\n<-results\n}\n"+countUnderLock), "<-results"},
 		{countsLate("call-in-send", `results := make(chan bool, len(others))
