@@ -104,6 +104,29 @@ func TestGetStateIsNotBlamedAfterTwoLeaders(t *testing.T) {
 	}
 }
 
+// Neither candidate waits for a vote. They depose each other before the test asks them, and no election follows.
+func TestSilenceAfterTwoUnelectedLeadersStartsAtThem(t *testing.T) {
+	for _, kind := range []Kind{NoLeader, NoAgreement} {
+		for _, isRival := range []bool{true, false} { // a follower may forward its leader's entries
+			inScenario(t, func(t *testing.T, p *scenario) {
+				p.connectAll()
+				p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
+				p.rpc(2, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
+				p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
+				if isRival {
+					p.rpc(2, 1, "RequestVote", voteArgs{1, 2, 0, 0}, &voteReply{1, false})
+				}
+				time.Sleep(5 * time.Second)
+				p.Stop()
+				d := p.Explain(kind).Diagnosis
+				if namesBoth := d != nil && strings.Contains(d.Text, "and so had server 0"); namesBoth != isRival {
+					t.Errorf("%q, rival: %t: the diagnosis is %+v", kind, isRival, d)
+				}
+			})
+		}
+	}
+}
+
 func TestTermThatDecreasedExplainsALackOfLeaders(t *testing.T) {
 	inScenario(t, func(t *testing.T, p *scenario) {
 		p.connectAll()

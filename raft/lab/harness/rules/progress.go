@@ -63,9 +63,15 @@ func (p *progress) firstMissingStep(kind Kind) *Finding {
 		return p.acceptLeader(kind) // an unknown kind of message may take the place of any other step
 	}
 	leads := p.last(actsAsLeader)
-	switch {
-	case leads == nil:
+	if leads == nil {
 		return p.elect()
+	}
+	// A second sender that has not campaigned may be a follower that forwards entries.
+	term := leads.leaderTerm()
+	if f := p.leadAlone(term); f != nil && p.servers[f.Server].campaigned[p.modelTerm(term)] {
+		return f
+	}
+	switch {
 	case kind == Unstable || kind == TooManyRPCs:
 		return cmp.Or(p.stepDown(), p.stayLeader(), p.acceptCommand(kind, leads))
 	case kind == NoLeader && p.now-leads.at < settleTime:
