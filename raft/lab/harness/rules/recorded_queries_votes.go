@@ -50,7 +50,7 @@ func (q *chainBuilder) hasCountedVotes(ran []*record.Execution) bool {
 	skipsOffice := func(e *record.Execution) bool {
 		return e.IsDecision() && skippedBy(e.Decision(), toOffice) != nil && skippedBy(e.Decision(), toElection) == nil
 	}
-	isSentOn := q.replyChannels() != nil
+	isSentOn := q.sendOfReply(ran) != nil
 	responds := func(step *record.Step) bool {
 		wasWoken := isSentOn && step.At-q.event.at <= handOver // a discarded value has no recorded source
 		return step == q.event.mark.Step || wasWoken || slices.ContainsFunc(step.Executions(), q.readsReply)
@@ -76,30 +76,39 @@ func (q *chainBuilder) waitForVotes(ran []*record.Execution) *record.Execution {
 		}
 		return nil
 	}
-	replyChannels := q.replyChannels()
-	hasReply := func(channel uintptr) bool { return slices.Contains(replyChannels, channel) }
-	receivesReplies := func(e *record.Execution) bool {
-		return receives(e) && slices.ContainsFunc(channelsOf(e), hasReply)
-	}
+	send := q.sendOfReply(ran)
+	collects := func(e *record.Execution) bool { return receivesFrom(e, send) }
 	callsWait := func(e *record.Execution) bool { return calls("Wait")(e.Site) }
 	polls := func(e *record.Execution) bool { return calls("Sleep")(e.Site) && q.readsReply(e.LocalGuard()) }
-	return cmp.Or(last(receivesReplies), last(callsWait), last(polls))
+	// With a channel for each peer, the election may wait at another one than the reply's.
+	collectsInOrder := func(e *record.Execution) bool { return receives(e) && send != nil && e.Func == send.Func }
+	return cmp.Or(last(collects), last(callsWait), last(polls), last(collectsInOrder))
 }
 
-// replyChannels returns the channels on which the event's step sent. The statement may have begun before the RPC, as in
-// votes <- rf.ask(peer).
-func (q *chainBuilder) replyChannels() (channels []uintptr) {
-	for _, e := range q.event.mark.Step.Executions() {
-		for call := e; call != nil; call = call.CalledBy.Execution() {
-			if call.Sends {
-				channels = append(channels, channelsOf(call)...)
-			}
-			if call.Caller == nil { // the goroutine begins here
-				break
-			}
+// sendOfReply returns the send that passed the event's reply on to the election, or nil. A wrapper with a timeout
+// receives the reply from another goroutine first, so its own send counts instead.
+func (q *chainBuilder) sendOfReply(ran []*record.Execution) *record.Execution {
+	send := lastSendOf(q.event.mark.Step.Last.Execution(), ran)
+	if i := slices.IndexFunc(ran, func(e *record.Execution) bool { return receivesFrom(e, send) }); i >= 0 {
+		return cmp.Or(lastSendOf(ran[i], ran[i:]), send)
+	}
+	return send
+}
+
+// lastSendOf returns the last send in the goroutine of a line, or nil. line may be nil.
+func lastSendOf(line *record.Execution, ran []*record.Execution) *record.Execution {
+	for _, e := range slices.Backward(ran) {
+		if line != nil && e.Sends && goroutineOf(e) == goroutineOf(line) {
+			return e
 		}
 	}
-	return channels
+	return nil
+}
+
+// receivesFrom reports whether an execution receives from the channel of a send, which may be nil.
+func receivesFrom(e, send *record.Execution) bool {
+	isOfSend := func(channel uintptr) bool { return slices.Contains(channelsOf(send), channel) }
+	return receives(e) && slices.ContainsFunc(channelsOf(e), isOfSend)
 }
 
 // channelsOf returns the addresses of the channels that an execution used.

@@ -124,6 +124,23 @@ func TestCandidateThatCountsAfterAllRepliesIsShownWhereItWaits(t *testing.T) {
 					}
 				}
 				`+countUnderLock), "<-results"},
+		{countsLate("timeout-wrapper", `results := make(chan bool, len(others))
+			for _, peer := range others {
+				go func() {
+					done := make(chan bool, 1)
+					go func() { rf.askForVote(peer, args, &votes); done <- true }()
+					select {
+					case <-done:
+					case <-time.After(10 * time.Second):
+					}
+					results <- true
+				}()
+			}
+			go func() {
+				for range others {
+					<-results
+				}
+				`+countUnderLock), "<-results"},
 		{countsLate("select", sendsResults+"for i := 0; i < len(others); i++ {\n"+
 			"select {\ncase <-results:\ncase <-rf.stop:\n}\n}\n"+countUnderLock), "select"},
 		{countsLate("range", `results, asked := make(chan bool), sync.WaitGroup{}
