@@ -46,7 +46,10 @@ func awaitsReply(pending *event, end time.Duration) query {
 // reply. Other conditions that skip it belong to the ticker, or to a goroutine of an earlier election.
 func (q *chainBuilder) hasCountedVotes(ran []*record.Execution) bool {
 	leads := q.takesOffice()
-	toOffice, toElection := leadingTo(leads), leadingTo(q.sends(requestVote))
+	// With one setter for all roles, only become(Leader) leads to office, and not every call of become.
+	leading := record.Sites(leads)
+	isOutermost := func(s *record.Site) bool { return leads(s) && !slices.ContainsFunc(leading, calls(s.Name())) }
+	toOffice, toElection := leadingTo(isOutermost), leadingTo(q.sends(requestVote))
 	skipsOffice := func(e *record.Execution) bool {
 		return e.IsDecision() && skippedBy(e.Decision(), toOffice) != nil && skippedBy(e.Decision(), toElection) == nil
 	}

@@ -69,6 +69,18 @@ func countsLate(name, election string) Mutant {
 	}}
 }
 
+// withOneSetterOfRoles returns the mutant with a method that both takes office and steps down after a reply.
+func (m Mutant) withOneSetterOfRoles() Mutant {
+	m.Name += "-with-setter"
+	m.Patches = slices.Concat(m.Patches, []Patch{
+		{"election.go", "rf.role = Leader", "rf.become(Leader)"},
+		{"election.go", "if rf.observeTerm(reply.Term) {", "if rf.observeTerm(reply.Term) {\nrf.become(Follower)"},
+		{"raft.go", "func Make(", "func (rf *Raft) become(role Role) {\nswitch role {\ncase Leader:\nrf.role = Leader\n" +
+			"default:\nrf.role = Follower\n}\n}\n\nfunc Make("},
+	})
+	return m
+}
+
 func TestCandidateThatCountsAfterAllRepliesIsShownWhereItWaits(t *testing.T) {
 	tier.Lab(t)
 	const countUnderLock = "rf.mu.Lock()\ndefer rf.mu.Unlock()\ncount()\n}()"
@@ -112,6 +124,7 @@ func TestCandidateThatCountsAfterAllRepliesIsShownWhereItWaits(t *testing.T) {
 		{countsLate("poll-channel", sendsResults+"for len(results) < len(others) {\ntime.Sleep(tick)\n}\n"+
 			countUnderLock), `Call("Raft.RequestVote"`}, // len does not record its channel, so only the call is known
 		{group.withLeadersID(), "asked.Wait()"},
+		{group.withOneSetterOfRoles(), "asked.Wait()"},
 		{countsLate("channel", sendsResults+"for range others {\n<-results\n}\n"+countUnderLock), "<-results"},
 		{countsLate("call-in-send", `results := make(chan bool, len(others))
 			ask := func(peer int) bool { rf.askForVote(peer, args, &votes); return true }
