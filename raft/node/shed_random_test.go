@@ -24,7 +24,7 @@ import (
 type loadBounds struct {
 	goodput float64 // under lasting overload, the least share of the capacity that succeeds
 	late    float64 // under lasting overload, the largest share of the accepted commands that time out
-	refused float64 // the largest share that is refused of a light load, or of a burst that fits
+	refused float64 // the largest share that is refused of a light load, or that times out of a burst that fits
 }
 
 // Nearly all scenarios keep usualBounds, but no rule of admission can promise them. With jitter of 30 %, a few calls in
@@ -38,6 +38,9 @@ var (
 const (
 	// unusualShare of the judged scenarios may miss usualBounds.
 	unusualShare = 0.04
+	// refusedBurstShare of the bursts that fit may be refused in part, which is none of the gate's few. A slow flush of a
+	// large batch looks like costly commands until the next heavy load.
+	refusedBurstShare = 0.04
 	// A light load is served in full one deadline plus recoveryTime after a burst, an overload or a slow period.
 	recoveryTime = 5 * time.Second
 )
@@ -60,6 +63,9 @@ func TestRandomLoads(t *testing.T) {
 		t.Log(worst)
 		if float64(worst.unusual) > 1+unusualShare*float64(worst.judged) {
 			t.Errorf("too many scenarios miss %+v", usualBounds)
+		}
+		if float64(worst.refusedBursts) > refusedBurstShare*float64(worst.bursts) {
+			t.Error("too many bursts that fit are refused")
 		}
 		if worst.exempt > 1+worst.judged/4 {
 			t.Error("too many scenarios are exempt")
@@ -200,6 +206,8 @@ type loadResults struct {
 	recovery time.Duration // beyond one deadline
 	// These count scenarios: those that miss usualBounds, all that were judged, and the others.
 	unusual, judged, exempt int
+	// These count the bursts that fit, and those of which a command was refused.
+	bursts, refusedBursts int
 }
 
 func noResults() *loadResults { return &loadResults{loadBounds: loadBounds{goodput: 1}} }
@@ -210,6 +218,7 @@ func (r *loadResults) add(other *loadResults) {
 	r.goodput, r.late, r.refused = min(r.goodput, other.goodput), max(r.late, other.late), max(r.refused, other.refused)
 	r.recovery = max(r.recovery, other.recovery)
 	r.unusual, r.judged, r.exempt = r.unusual+other.unusual, r.judged+other.judged, r.exempt+other.exempt
+	r.bursts, r.refusedBursts = r.bursts+other.bursts, r.refusedBursts+other.refusedBursts
 }
 
 func (r *loadResults) keeps(b loadBounds) bool {
@@ -219,8 +228,9 @@ func (r *loadResults) keeps(b loadBounds) bool {
 func (r *loadResults) String() string {
 	return fmt.Sprintf("under overload, %.0f %% of the capacity succeed and %.1f %% time out; "+
 		"%.1f %% of a load that fits fail; service is back after a deadline plus %v; "+
-		"%d of %d judged scenarios are unusual, and %d others are exempt",
-		100*r.goodput, 100*r.late, 100*r.refused, r.recovery.Round(time.Millisecond), r.unusual, r.judged, r.exempt)
+		"%d of %d judged scenarios are unusual, and %d others are exempt; %d of %d bursts that fit are refused",
+		100*r.goodput, 100*r.late, 100*r.refused, r.recovery.Round(time.Millisecond), r.unusual, r.judged, r.exempt,
+		r.refusedBursts, r.bursts)
 }
 
 // period is a time in which commands start.
@@ -243,7 +253,7 @@ func checkLoad(t *testing.T, s loadScenario, attempts [][]*attempt) *loadResults
 		case p.kind == lightLoad && len(known) > 0:
 			results.add(lightLoadResults(known, recoveries))
 		case p.kind == burstLoad && s.burstFits(i):
-			results.add(lightLoadResults(attempts[i], nil))
+			results.add(burstResults(attempts[i]))
 		default:
 			continue
 		}
@@ -256,7 +266,7 @@ func checkLoad(t *testing.T, s loadScenario, attempts [][]*attempt) *loadResults
 	} else {
 		results.judged = 1
 	}
-	if !results.keeps(usualBounds) {
+	if !results.keeps(usualBounds) || results.refusedBursts > 0 {
 		results.unusual = 1
 		t.Logf("%v, with jitter of %.2f in these phases:", results, s.jitter)
 		for _, p := range s.phases {
@@ -336,6 +346,17 @@ func overloadResults(p loadPhase, known []*attempt) *loadResults {
 	}
 	ideal := float64(len(known)) * min(1, p.capacity(p.deadline)/p.rate)
 	r.goodput, r.late = succeeded/ideal, late/max(1, late+succeeded)
+	return r
+}
+
+// burstResults judges a burst that fits. The commands that were accepted must succeed, like a light load.
+func burstResults(all []*attempt) *loadResults {
+	accepted := slices.DeleteFunc(slices.Clone(all), func(a *attempt) bool { return a.refused })
+	r := lightLoadResults(accepted, nil)
+	r.bursts = 1
+	if len(accepted) < len(all) {
+		r.refusedBursts = 1
+	}
 	return r
 }
 
