@@ -137,6 +137,7 @@ func closeLeaderOfOwnRaft(t *testing.T, host *tab) {
 	reopened.front()
 	waitText(t, reopened, roomBanner, "is the leader of term", labBuildTimeout)
 	reopened.repeatUntilDrawn("hello")
+	waitText(t, reopened, roomBanner, "go on in the lab", labRunTimeout)
 	tabs = append(tabs, reopened)
 	forwardCommand(t, tabs)
 	for _, tb := range tabs {

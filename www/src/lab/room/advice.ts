@@ -238,9 +238,11 @@ function nextStep(model: RoomModel, state: RoomState): Advice {
   if (model.seats.length < 3) return { text };
   if (extra >= 0)
     return {
-      text: `${text} To be closed alone, each server needs a tab of its own.`,
+      text: `${text} Give each server a tab of its own, so that you can close one.`,
       ...openTab(model, `Open a tab for S${extra}`, extra),
     };
+  if (model.hasReopened)
+    return { text: `${text} All servers are back. Try faults of your own, or go on in the lab's tab.` };
   const where = leader === state.me ? "Close this tab, and look at another one" : "Close its tab, which has a ★";
   return { text: `${text} What happens without it? ${where}.` };
 }
@@ -278,7 +280,7 @@ const enter = (model: RoomModel, label: string, line: string) => ({
   action: { label, run: () => model.entered.emit(line) },
 });
 const openTab = (model: RoomModel, label: string, seat: number) => ({
-  action: { label, run: () => model.parts.openTab(seat) },
+  action: { label, run: () => model.openTab(seat) },
 });
 const toggleWriting = (model: RoomModel, label: string) => ({
   action: { label, run: () => void model.toggleWriting() },

@@ -386,13 +386,14 @@ test("in every tab, the advice leads from a command to closing the leader, and t
     const unsaved = applied(true, [], { state: 0 });
     assert.match(after(applied(false, []), applied(false, []), asExtra(unsaved)), /\[Open a tab for S2\]/);
     assert.match(after(applied(false, []), applied(false, []), unsaved), /\[Send a command\]/);
-    assert.match(after(follower, follower, asExtra(leader)), /needs a tab of its own\. \[Open a tab for S2\]/);
+    assert.match(after(follower, follower, asExtra(leader)), /a tab of its own.*\[Open a tab for S2\]/);
     assert.match(after(leader, follower, follower), me === 0 ? /Close this tab/ : /Close its tab/);
     assert.match(after(follower, follower, leader), /^S2 is the leader.* Close its tab, which has a ★\. \[\]/);
     assert.doesNotMatch(after(follower, follower, vacant), /survived/);
     assert.doesNotMatch(after(applied(true, [], { term: 2 }), follower, vacant), /survived/);
     assert.doesNotMatch(after(applied(true, ["other"], { term: 2 }), applied(false, []), vacant), /survived/);
     assert.match(after(applied(true, ["hello"], { term: 2 }), follower, vacant), /“hello” has survived\. \[Reopen S2/);
+    assert.match(after(leader, follower, follower), /All servers are back.*go on in the lab's tab\. \[\]$/);
     assert.deepEqual(new Set(opened), new Set([2]));
   }
 });

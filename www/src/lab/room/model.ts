@@ -73,6 +73,8 @@ export class RoomModel {
   /** The last report of each server, also of one that has stopped since. */
   lastKnown: (Raft | undefined)[] = [];
   events = new RoomEvents();
+  /** Set once the user has reopened a closed server, from this tab or as this tab. That ends the banner's steps. */
+  hasReopened = false;
   readonly changed = new Emitter();
   /** Emitted with a line that the console should run as if the user had typed it. */
   readonly entered = new Emitter<string>();
@@ -245,6 +247,11 @@ export class RoomModel {
   restart(seat: number): void {
     if (this.local(seat)) void this.local(seat)!.start();
     else this.parts.startExtra?.(seat);
+  }
+
+  openTab(seat: number): void {
+    if (this.lastKnown[seat] && !this.seats[seat]?.up) this.hasReopened = true;
+    this.parts.openTab(seat);
   }
 
   toggleLink(a: number, b: number): void {

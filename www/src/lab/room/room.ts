@@ -28,7 +28,8 @@ const meta = (name: string) =>
 const scripts = Promise.all(["seeded", "exec", "suite"].map(async (name) => (await fetch(meta(name))).text()));
 
 // The fields of the address: "new" creates a room, "wait" expects a program from the editor, "shards" runs the
-// reference sharded service, "all" makes this tab the host, and "server=2" asks for S2.
+// reference sharded service, "all" makes this tab the host, "server=2" asks for S2, and "reopened" after it passes on
+// the model's hasReopened.
 const fields = linkFields(location.hash);
 const isNew = location.hash === "" || location.hash.startsWith("#new"),
   awaitsEditor = fields.has("wait"),
@@ -51,16 +52,22 @@ const model: RoomModel = new RoomModel({
   server,
   extras,
   send,
-  // noopener gives the new tab its own process, so that tabs do not slow each other down.
-  openTab: (seat) => void window.open(`${model.state!.link}&server=${seat}`, "_blank", "noopener"),
+  openTab,
   ...(hosts && { startExtra }),
   withoutProgram: textWithoutProgram(),
   signaling: signalAddress() !== "",
   webRTC: hasWebRTC(),
 });
+model.hasReopened = fields.has("reopened");
 /** The demo's two groups are drawn from the start, so that the picture does not change once its servers run. */
 const demoGroups = [0, 3].map((first) => [first, first + 1, first + 2]);
 const groups = drawRoom(model, server, demo ? demoGroups : undefined);
+
+function openTab(seat: number): void {
+  const link = `${model.state!.link}&server=${seat}${model.hasReopened ? "&reopened" : ""}`;
+  // noopener gives the new tab its own process, so that tabs do not slow each other down.
+  window.open(link, "_blank", "noopener");
+}
 
 function textWithoutProgram(): string {
   if (awaitsEditor) return "Waiting for your program. If it does not arrive, check the editor for compile errors.";
@@ -75,7 +82,7 @@ function connect(seat: number, extra: boolean, handle: (message: FromProgram) =>
   const page = {
     signal: signalAddress(),
     base: location.origin + location.pathname,
-    fragment: location.hash.replace(/&server=\d+/, ""),
+    fragment: location.hash.replace(/&server=\d+(&reopened)?/, ""),
     memory: rememberedInTab(),
     seat,
     extra,
