@@ -121,6 +121,15 @@ func solveFirstGap(t *testing.T, tb *tab) {
 	wantPrimary(t, tb, "Check gap 2")
 	tb.view(1366, 768, "light")
 	wantWhole(t, tb, ".rows .actions button:not([hidden]), .expected iframe") // although the cases need more room
+	if text, _ := tb.text("lab-tests .start"); contains(text, "passed") {
+		t.Errorf("a gap that was never checked says %q", text)
+	}
+	tb.eval(`document.querySelector(".rows").scrollTop = 1000`, nil)
+	tb.clickText(".gaps button", "6")
+	waitTrue(t, tb, "the first case, and the logs of which the caption speaks", labBuildTimeout,
+		`document.querySelector(".rows").scrollTop === 0 &&
+		!!document.querySelector(".expected iframe").contentDocument.querySelector("cluster-logs")?.checkVisibility()`)
+	tb.clickText(".gaps button", "2")
 	tb.view(windowWidth, windowHeight, "light")
 	wantShown(t, tb, false, append(besidesTheGap, otherFiles)...)
 	tb.clickText("lab-tests button", "Show the tests")

@@ -234,6 +234,8 @@ export class Stage {
 
   /** The number in the first server's displayed name, 0 or 1: see `open`. */
   #first = 1;
+  /** The main picture of a scenario. The lab asks for the logs with "picture=logs". */
+  #picture = "ring";
   #worker: Worker;
   #calls = new Requests<Reply>();
   #text = "";
@@ -370,6 +372,7 @@ export class Stage {
       let { opened } = before;
       [this.opened, this.#first] = [undefined, Number(first)];
       try {
+        this.#picture = what.get("picture") === "logs" ? "logs" : "ring";
         await this.#call(named ? "story" : "lesson", lesson, named ?? "");
         opened = this.#describe(named, hash);
         if (text) await this.#call("open", 0, text);
@@ -441,7 +444,7 @@ export class Stage {
 
   /** The main picture of the open lesson or scenario. */
   get picture(): string {
-    return this.lessonStep?.picture || "ring";
+    return this.lessonStep?.picture || this.#picture;
   }
 
   goals(): readonly Goal[] {

@@ -95,6 +95,9 @@ const scenes: readonly { caption: string; commands: string }[] = [
   },
 ];
 
+/** The gaps whose captions speak of entries. A laptop has room for only one picture, so they show the logs. */
+const gapsAboutLogs = [4, 5, 6, 7, 8, 9, 12, 14, 15];
+
 export function expected({ gaps, runs, files }: Model): HTMLElement {
   const element = h("section", { class: "expected", "aria-label": "What should happen" });
   const draw = () => {
@@ -105,9 +108,10 @@ export function expected({ gaps, runs, files }: Model): HTMLElement {
     drawOnce(element, gap.number, () => {
       if (!scene) return [introduction(sharded)]; // the simulator has no shards
       const frame = h("iframe", { title: "Simulation" });
+      const picture = gapsAboutLogs.includes(gap.number) ? "logs" : "ring";
       // The simulation opens paused at its end, so that it does not compete with the compiler for the CPU.
       void pack(scene.commands).then((packed) => {
-        frame.src = at(`embed/?gap=${gap.number}#s=${packed}&first=0&at=${Number.MAX_SAFE_INTEGER}`);
+        frame.src = at(`embed/?gap=${gap.number}#s=${packed}&first=0&picture=${picture}&at=${Number.MAX_SAFE_INTEGER}`);
       });
       return [h("p", {}, scene.caption), frame];
     });

@@ -69,7 +69,10 @@ export function gapCases({ gaps, files, runs }: Model): HTMLElement {
     // When a gap is solved, its table collapses once to make room for the test result. The student can open it again.
     const folded = step.done && runs.selected !== undefined,
       state = `${step.number} ${folded}`;
-    if (state !== lastState) details.open = !folded;
+    if (state !== lastState) {
+      details.open = !folded;
+      element.scrollTop = 0;
+    }
     lastState = state;
   };
   for (const emitter of [gaps.changed, runs.changed, files.replaced, files.settled]) emitter.on(draw);

@@ -219,7 +219,7 @@ export class TestRunner extends HTMLElement {
     say(this.#runAll, complete ? `All ${complete.length}` : "");
     this.#runAll.hidden = part === "" || !idle || !complete || isFolded;
     this.#stop.hidden = idle;
-    let text = this.#summaryText();
+    let text = isFolded ? "" : this.#summaryText(); // the tests of earlier gaps say nothing about this one
     const { wrong } = this.#model.gaps;
     set(this, "data-wrong-gap", wrong !== undefined);
     if (wrong && idle) text = this.#model.gaps.verdict;
