@@ -125,7 +125,28 @@ func searchBrowsers(r *testRun, tests []test) error {
 			return err
 		}
 	}
+	if slices.ContainsFunc(tests, func(t test) bool { return t.name == "TestReleasedPagesPlayWithNewOnes" }) {
+		if err := errors.Join(r.downloadModulesOf("f66aaab1"), r.downloadModulesOf("dc6af88b")); err != nil {
+			return err
+		}
+	}
 	return r.inBrowsers(tests, r.anySite(), "MINUTES="+setting("MINUTES", "3"))
+}
+
+// downloadModulesOf fills the module cache for a commit that a browser test builds, because those tests may run in a
+// private network.
+func (sh *shell) downloadModulesOf(commit string) error {
+	folder := "build/modules-" + commit
+	for _, name := range []string{"go.mod", "go.sum"} {
+		text, err := sh.output("git", "show", commit+":"+name)
+		if err != nil {
+			return err
+		}
+		if err := writeFile(path.Join(folder, name), text+"\n"); err != nil {
+			return err
+		}
+	}
+	return sh.in(folder).run("go", "mod", "download")
 }
 
 func installAndDeploy(r *testRun, tests []test) error {
