@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"tabraft/raft/testkit/baseline"
 )
 
 // A group is a part of the nightly tier. It runs completely or fails.
@@ -126,27 +128,26 @@ func searchBrowsers(r *testRun, tests []test) error {
 		}
 	}
 	if slices.ContainsFunc(tests, func(t test) bool { return t.name == "TestReleasedPagesPlayWithNewOnes" }) {
-		if err := errors.Join(r.downloadModulesOf("f66aaab1"), r.downloadModulesOf("dc6af88b")); err != nil {
+		if err := r.downloadModulesOf(baseline.ReactReleases); err != nil {
 			return err
 		}
 	}
 	return r.inBrowsers(tests, r.anySite(), "MINUTES="+setting("MINUTES", "3"))
 }
 
-// downloadModulesOf fills the module cache for a commit that a browser test builds, because those tests may run in a
+// downloadModulesOf fills the module cache for commits that a browser test builds, because those tests may run in a
 // private network.
-func (sh *shell) downloadModulesOf(commit string) error {
-	folder := "build/modules-" + commit
-	for _, name := range []string{"go.mod", "go.sum"} {
-		text, err := sh.output("git", "show", commit+":"+name)
+func (sh *shell) downloadModulesOf(commits []string) error {
+	for _, commit := range commits {
+		source, err := baseline.CheckOut(sh.root, commit)
 		if err != nil {
 			return err
 		}
-		if err := writeFile(path.Join(folder, name), text+"\n"); err != nil {
+		if err := sh.in(source).run("go", "mod", "download"); err != nil {
 			return err
 		}
 	}
-	return sh.in(folder).run("go", "mod", "download")
+	return nil
 }
 
 func installAndDeploy(r *testRun, tests []test) error {

@@ -2,13 +2,14 @@ package e2e
 
 import (
 	"fmt"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
+	"tabraft/raft/testkit/baseline"
 	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
 
@@ -16,9 +17,11 @@ import (
 // Each of the two creates a room in turn. The test builds the release from the repository's history.
 func TestReleasedPagesPlayWithNewOnes(t *testing.T) {
 	tier.Nightly(t)
-	for _, r := range []release{"f66aaab1", "dc6af88b"} {
-		t.Run(string(r), func(t *testing.T) {
-			source, signaling := r.checkOut(t), startServer(t)
+	for _, commit := range baseline.ReactReleases {
+		t.Run(commit, func(t *testing.T) {
+			source, err := baseline.CheckOut(doctest.Root(t), commit)
+			must.Succeed(t, err)
+			signaling := startServer(t)
 			output(t, source, "make", "packages", "PACK=-fast")
 			guide := output(t, source, "cat", "www/docs/build/react.md")
 			guide = strings.ReplaceAll(guide, "http://localhost:8080/", signaling.url)
@@ -31,17 +34,6 @@ func TestReleasedPagesPlayWithNewOnes(t *testing.T) {
 			play(t, current, old)
 		})
 	}
-}
-
-// checkOut returns a temporary folder with the release's source.
-func (r release) checkOut(t *testing.T) string {
-	if exec.Command("git", "cat-file", "-e", string(r)).Run() != nil {
-		tier.Missing(t, "the repository's history")
-	}
-	folder := t.TempDir()
-	output(t, doctest.Root(t), "git", "archive", "-o", filepath.Join(folder, "source.tar"), string(r))
-	output(t, folder, "tar", "-xf", "source.tar")
-	return folder
 }
 
 // serveGame builds the three files of a React guide with an npm package, and returns the page's address.

@@ -1,4 +1,4 @@
-// Package baseline provides the earlier versions that benchmarks compare with.
+// Package baseline provides the earlier versions that benchmarks and tests compare with.
 package baseline
 
 import (
@@ -9,6 +9,9 @@ import (
 	"path/filepath"
 	"strings"
 )
+
+// ReactReleases are the releases whose React guides must run unchanged with today's package.
+var ReactReleases = []string{"f66aaab1", "dc6af88b"}
 
 // CheckOut returns a folder with the source of a commit or a release of the repository in root. The folder is below
 // build/bases and is kept, with whatever the caller builds there.
