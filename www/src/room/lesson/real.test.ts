@@ -48,7 +48,7 @@ test("a step with a button is not complete before the user acts", () => {
     const asked = lesson.steps.filter(
       (step) => step.act && !["Open another tab", "Heal the partition"].includes(step.act.label),
     );
-    assert.ok(asked.length > 0, number);
+    assert.ok(asked.length > 0, `lesson ${number} needs a step with a button of its own`);
     for (const step of asked) {
       if (["Lead", "Follow another tab"].includes(step.act!.label)) continue;
       assert.equal(step.done(room(), room(), nothing), false, `lesson ${number}: ${step.act!.label}`);
