@@ -80,20 +80,25 @@ func TestStudentsShareAComputer(t *testing.T) {
 	waitRows(t, teacher, "Ana Lesson 3")
 	second.close()
 
+	// The teacher moves on while Ana's tab is closed. /join/ does not follow the class before it has the code.
+	teacher.chooseActivity("Gap 3:")
+	teacher.clickText(".primary", "Send everyone to gap 3")
 	second = computer.open(s.url + "join/")
 	second.clickText("main input", "")
+	waitTrue(t, second, "the page without the class's script", spreadTimeout,
+		`location.pathname === "/join/" && !document.querySelector("script[src*=student]")`)
 	second.press(waitText(t, teacher, ".letters", " ", loadTimeout) + kb.Enter)
 	second.clickText(".class-identity button", "Continue as Ana")
-	waitText(t, second, ".path", "Gap 2", loadTimeout)
+	waitText(t, second, ".path", "Gap 3", loadTimeout)
 	second.close()
 
 	third := computer.open(link)
 	third.clickText(".class-identity button", "I am someone else")
 	wantReadable(t, third, "class, afresh")
 	third.clickText(".class-identity button", "Start afresh")
-	waitText(t, third, ".path", "Gap 2", loadTimeout)
+	waitText(t, third, ".path", "Gap 3", loadTimeout)
 	enterName(third, "Zed")
-	waitRows(t, teacher, "Ana Away", "Zed Gap 2 0 of")
+	waitRows(t, teacher, "Ana Away", "Zed Gap 3 0 of")
 	waitText(t, teacher, "class-board tbody tr", "1 of", spreadTimeout)
 	for _, page := range []*tab{first, third} {
 		waitTrue(t, page, "the starter code", loadTimeout, "!"+hasIdea)

@@ -2,7 +2,7 @@
 // theme, help and progress on the right. A page may add a title and a few controls as children; a child with the class
 // "actions" is aligned to the right. Attributes:
 //
-//   here   the current section: tabs, learn, lab or manual; class for the teacher's page
+//   here   the current section: tabs, learn, lab or manual; class for the teacher's page, join for /join/
 //   apart  open links in new tabs, because a server is running in this one
 //   guide  the manual page that "?" opens, unless the page cancels the "help" event
 //
@@ -69,7 +69,8 @@ export class PageHeader extends HTMLElement {
       this.#menu,
     );
     this.#labelThemeButton();
-    if (here !== "class") loadClassScript();
+    // Whoever types a code at /join/ may be another student, so that page does not follow the browser's last class.
+    if (here !== "class" && here !== "join") loadClassScript();
     onKey(document, (event) => {
       const target = event.composedPath()[0] as HTMLElement; // event.target would hide the editor's shadow DOM
       if (
