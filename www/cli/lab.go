@@ -41,7 +41,8 @@ func labUsage(w io.Writer) {
 }
 
 const labNewAbout = `Create a Go module for your own Raft in a new folder. It starts from a skeleton or, with
--from, from the Raft in a course's checkout of any year. -from also imports a key/value service together with its Raft.`
+-from, from the Raft in a course's checkout of any year. -from also imports a key/value service together with its Raft,
+and a saved myraft.txtar with all of its parts.`
 
 // labNew is `tabraft lab new`.
 func labNew(ctx context.Context, args []string, stdout, stderr io.Writer) int {
@@ -80,6 +81,9 @@ func labNew(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		}
 		fmt.Fprintf(stdout, "Imported the %s from %s into %s.\n", what, shellWord(*from), dir)
 		printImportNotes(stdout, work)
+		for _, folder := range work.Services {
+			fmt.Fprintf(stdout, "Its service %s is in the folder of that name, where go test runs its tests.\n", folder)
+		}
 		if service {
 			fmt.Fprintf(stdout, "\n  cd %[1]s && %[2]s\n\nruns its tests. From here,\n\n  tabraft lab run -count 20 %[1]s\n\n"+
 				"runs each of them twenty times on all cores.\n", shellWord(dir), goTest)

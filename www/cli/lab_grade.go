@@ -51,8 +51,8 @@ func labGrade(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 	flags.StringVar(&f.course, "course", "",
 		"grade with the tests in this `folder` of your clean copy of the course, such as src/raft")
 	flags.StringVar(&f.example, "example", "",
-		"write an example points.txt and exit; `name` is 6.5840, COS-418, a service such as kvraft1, "+
-			"or course for the tests of -course")
+		"write an example points.txt and exit; `name` is 6.5840, COS-418, kvraft for the page's part E, shardkv1 for "+
+			"part F, another service's folder, or course for the tests of -course")
 	flags.BoolVar(&f.plan, "plan", false, "print what would be graded and written, and exit")
 	flags.IntVar(&f.count, "count", 0, "run each test this many times, overriding points.txt")
 	flags.StringVar(&f.table, "table", "",

@@ -11,7 +11,6 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout/sample"
 	"tabraft/raft/lab/tool/grade"
 	"tabraft/raft/lab/tool/toolchain"
@@ -19,11 +18,11 @@ import (
 	"tabraft/raft/testkit/tier"
 )
 
-// TestMain lets lab grade start the test binary as its sandbox process, in place of tabraft.
+// TestMain lets the test binary stand in for tabraft: as the grader's sandbox process, and in scripts and shells.
 func TestMain(m *testing.M) {
 	// These tests run before the site is built. The browser tests check the real pages of a report.
 	reportPage = func(data any) ([]byte, error) { return json.Marshal(data) }
-	if len(os.Args) > 1 && os.Args[1] == grade.HostCommand {
+	if len(os.Args) > 1 && (os.Args[1] == grade.HostCommand || os.Args[1] == "lab") {
 		os.Exit(Run(context.Background(), os.Args[1:], os.Stdout, os.Stderr))
 	}
 	os.Exit(m.Run())
@@ -38,7 +37,7 @@ var releasedFolders = []struct{ lab, testFile, test, pageFile, points string }{
 // releasedFolder writes one of releasedFolders with a correct Raft or service in it, and returns its path.
 func releasedFolder(t *testing.T, lab, testFile string) string {
 	t.Helper()
-	from, err := builder.Files(filepath.Join(sample.Checkout(t, "../..", "").Write(t), "src", lab))
+	from, err := sample.Imported(filepath.Join(sample.Checkout(t, "../..", "").Write(t), "src", lab))
 	must.Succeed(t, err)
 	files := map[string]string{}
 	for name, text := range from {

@@ -28,7 +28,8 @@ import (
 const labRunAbout = `Test a Raft or a key/value service in virtual time. In a course's checkout of any year, such as
 ~/6.5840/src/kvraft1, this runs the checkout's own tests. The lab explains their failures, and reports its other
 findings separately. A folder made by tabraft lab new, a saved myraft.txtar or a quoted link gets the lab's own
-tests. FOLDER can also be a .zip or .tar.gz. Ctrl-C stops and shows the results so far.`
+tests. FOLDER can also be a .zip or .tar.gz. One command tests one part: myraft.txtar is the Raft, and
+myraft.txtar/kvraft the service on it. Ctrl-C stops and shows the results so far.`
 
 // labRunOptions are the flags of `tabraft lab run`.
 type labRunOptions struct {
@@ -82,7 +83,7 @@ func labRun(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 // run tests the Raft or the service in dir, and prints the report.
 func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.Writer) (passed bool, err error) {
 	if link := input.FindLink(dir, "work"); o.Run == "" && link.Has("test") {
-		o.Run = "^Test" + link.Field("test") + "$"
+		o.Run, dir = "^Test"+link.Field("test")+"$", partWithTest(dir, link.Field("test"))
 		if o.Seed == 0 {
 			o.Seed, _ = strconv.ParseUint(link.Field("seed"), 10, 64)
 		}
@@ -131,6 +132,11 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 		fmt.Fprintln(stdout, report.Summary())
 	default:
 		fmt.Fprint(stdout, report.Table())
+	}
+	if o.asJSON {
+		printUntestedParts(stderr, dir)
+	} else {
+		printUntestedParts(stdout, dir)
 	}
 	if shown := report.Shown(); shown != nil && !o.asJSON {
 		o.explain(ctx, *shown, dir, stdout)

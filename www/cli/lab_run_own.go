@@ -32,11 +32,11 @@ type ownTests struct {
 // checkout's root directory, or "" if the checkout is not a directory. If there are no tests, the error is
 // checkout.ErrNoTests.
 func openOwn(ctx context.Context, at string) (packages []*checkout.Package, root string, err error) {
-	open := func(at string) error {
-		files, folder, err := builder.Source(at)
+	open := func(l builder.Location, err error) error {
 		if err != nil {
 			return checkout.ErrNoTests // builder.Open reports the error
 		}
+		files, folder := l.Checkout()
 		p, err := checkout.Open(ctx, files, folder)
 		if err != nil {
 			return err
@@ -46,13 +46,14 @@ func openOwn(ctx context.Context, at string) (packages []*checkout.Package, root
 				packages = append(packages, part)
 			}
 		}
-		packages, root = append(packages, p), builder.Root(at)
+		packages = append(packages, p)
+		if l.Dir() != "" {
+			root = l.Path(l.Root)
+		}
 		return nil
 	}
-	if err = open(at); errors.Is(err, checkout.ErrNoTests) {
-		if located, notFound := builder.Locate(at); notFound == nil {
-			err = open(located)
-		}
+	if err = open(builder.Named(at)); errors.Is(err, checkout.ErrNoTests) {
+		err = open(builder.Locate(at))
 	}
 	return packages, root, err
 }

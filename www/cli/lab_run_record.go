@@ -54,7 +54,8 @@ func (o *labRunOptions) blameField(r builder.Result, dir string) {
 		return
 	}
 	if o.sources == nil {
-		if files, _, err := builder.Source(dir); err == nil {
+		if l, err := builder.Locate(dir); err == nil {
+			files, _ := l.Checkout()
 			o.sources = unexported.Read(files)
 		}
 	}

@@ -11,7 +11,6 @@ import (
 	"io/fs"
 	"maps"
 	"net/http"
-	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -19,7 +18,6 @@ import (
 	"sync"
 	"time"
 
-	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/disclosure"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/submission"
@@ -42,17 +40,12 @@ func labServe(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 	if status, ok := parseFlags(flags, args, &dir, stdout, stderr); !ok {
 		return status
 	}
-	dir, err := builder.Locate(dir)
+	found, work, err := filesForPage(dir)
 	if err == nil {
-		switch submission.ServiceIn(os.DirFS(dir), ".") {
-		case "", course.KVRaft, course.KVRaft1:
-			_, err = builder.PageFiles(dir)
-		default:
-			err = fmt.Errorf("%s is a service for which the page has no tests: use tabraft lab run", dir)
+		for _, text := range work.Advice {
+			fmt.Fprintln(stderr, "Note:", text)
 		}
-	}
-	if err == nil {
-		o.mount = (&labFolder{dir: dir, disclose: plan}).mount
+		o.mount = (&labFolder{dir: found.Path(found.Named), disclose: plan}).mount
 		err = listenAndServe(ctx, o, stdout, stderr)
 	}
 	return exitStatus("lab serve", err, stderr)
@@ -163,13 +156,29 @@ func (l *labFolder) files() labFiles {
 	return l.last
 }
 
-// read reads the packages. If they are in a course's checkout, builder.PageFiles adapts them to the lab.
+// filesForPage returns the student's work at a path, in the page's layout.
+func filesForPage(at string) (builder.Location, *submission.Work, error) {
+	l, err := builder.Locate(at)
+	if err != nil {
+		return l, nil, err
+	}
+	work, err := l.ImportForPage()
+	if err != nil {
+		return l, nil, fmt.Errorf("%s: %w", l.Name(), err)
+	}
+	return l, work, nil
+}
+
+// read reads the packages, and adapts those of a course's checkout to the lab.
 func (l *labFolder) read() labFiles {
-	f := labFiles{Folder: builder.Name(l.dir), Disclosure: l.disclose}
-	files, err := builder.PageFiles(l.dir)
+	f := labFiles{Disclosure: l.disclose}
+	found, work, err := filesForPage(l.dir)
 	if err != nil {
 		f.Problem = strings.ReplaceAll(err.Error(), filepath.Dir(l.dir)+string(filepath.Separator), "")
+		return f
 	}
+	f.Folder = found.Name()
+	files := work.Sources()
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		f.Files = append(f.Files, labFile{name, files[name]})
 	}

@@ -97,8 +97,8 @@ func TestLabFromCheckout(t *testing.T) {
 	raft := filepath.Join(checkout, "src", "raft")
 	earlier := filepath.Join(checkout, "src", "earlier")
 	must.Succeed(t, os.CopyFS(earlier, os.DirFS(raft)))
-	if at, err := builder.Locate(checkout); at != raft {
-		t.Errorf("beside an exact copy: %s, %v", at, err)
+	if at, err := builder.Locate(checkout); err != nil || at.Dir() != raft {
+		t.Errorf("beside an exact copy: %s, %v", at.Dir(), err)
 	}
 	must.Succeed(t, os.WriteFile(filepath.Join(earlier, "more.go"), []byte("package raft\n"), 0o644))
 	if status, _, errs := lab(t, "run", checkout); status != exitFailed || !strings.Contains(errs, "Name the folder of the one that you mean: "+earlier+", "+raft) {

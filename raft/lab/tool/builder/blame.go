@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -33,7 +32,7 @@ func (p *Package) Blame(ctx context.Context, program string, failed Result, o Op
 	if p.RaftBelow() == "" {
 		return nil, nil
 	}
-	alone := howToTestAlone(p.raftPath())
+	alone := p.howToTestAlone()
 	if b := BlameFromReport(failed); b != nil {
 		if b.Fault == runner.Raft {
 			b.Text += alone
@@ -106,25 +105,15 @@ func BlameFromRuns(failure Result, textbooks []Result, failed, of int) *runner.B
 
 // RaftBelow returns the folder of the Raft below a service, or "" if there is none.
 func (p *Package) RaftBelow() string {
-	return submission.RaftBelow(os.DirFS(p.Root), p.folder(), p.module())
+	_, raft := submission.PartsOf(os.DirFS(p.Root), p.folder())
+	return raft
 }
 
-// howToTestAlone names the Raft's folder only if it exists, because an archive or the page's export has another layout.
-func howToTestAlone(folder string) string {
-	if _, err := os.Stat(folder); err != nil {
-		return " Give `tabraft lab run` the Raft's folder or file to test the Raft alone."
+func (p *Package) howToTestAlone() string {
+	if isLink(p.From.top) {
+		return " `tabraft lab run` with the link alone tests the Raft."
 	}
-	return fmt.Sprintf(" `tabraft lab run %s` tests the Raft alone.", folder)
-}
-
-// raftPath returns the path of the RaftBelow folder among the student's original files. It assumes that a temporary
-// copy has the same folder names as the checkout.
-func (p *Package) raftPath() string {
-	root := p.Root
-	if p.copied {
-		root = rootOf(p.Dir)
-	}
-	return filepath.Join(root, filepath.FromSlash(p.RaftBelow()))
+	return fmt.Sprintf(" `tabraft lab run %s` tests the Raft alone.", p.From.Path(p.From.Raft))
 }
 
 // ErrNoRaftBelow means that a package is not a service on a Raft, so there is no Raft to replace with the textbook's.

@@ -4,13 +4,24 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
 )
 
-func TestBlameNamesNoFolderThatDoesNotExist(t *testing.T) {
+func TestAdviceToTestTheRaftAloneNamesThatRaft(t *testing.T) {
+	const raft = "package raft\n\ntype Raft int\n\nfunc Make() {}\n"
+	const service = "package kvraft\n\nimport \"myraft\"\n\nfunc MakeClerk() {}\n\nfunc StartKVServer(me int) {}\n"
 	dir := t.TempDir()
-	for folder, want := range map[string]bool{dir: true, filepath.Join(dir, "myraft.txtar/kvraft/raft"): false} {
-		if text := howToTestAlone(folder); strings.Contains(text, folder) != want {
-			t.Errorf("for %s, the advice is %q", folder, text)
+	must.Succeed(t, toolchain.WriteFiles(dir, map[string]string{
+		"myraft.txtar": "-- raft.go --\n" + raft + "-- kvraft/server.go --\n" + service,
+		"mine/raft.go": raft, "mine/kvraft/server.go": service,
+	}))
+	for _, name := range []string{"myraft.txtar", "mine"} {
+		from, err := Locate(filepath.Join(dir, name, "kvraft"))
+		must.Succeed(t, err)
+		if advice := (&Package{From: from}).howToTestAlone(); !strings.Contains(advice, name+"` tests the Raft") {
+			t.Error(advice)
 		}
 	}
 }

@@ -2,7 +2,8 @@
 // program. Package checkout does the same for a course's own tests. In reading order:
 //
 //	new.go      `lab new`: a module with a copy of the lab's packages
-//	open.go     locates a Raft or a service, and imports it into a temporary module if necessary
+//	locate.go   finds the Raft or the service that an argument names
+//	open.go     imports it into a temporary module if necessary
 //	build.go    compiles the test program; embed.go and gaps.go add files that it needs
 //	process.go  one execution of that program
 //	run.go      many runs in parallel; report.go summarizes them
@@ -34,8 +35,10 @@ import (
 
 // A Package is a student's Raft on disk, or a service with the Raft below it.
 type Package struct {
-	// Dir is the package's folder or its archive. Root is the folder of its module.
-	Dir, Root string
+	// From is where the student has the package.
+	From Location
+	// Root is the folder of the module in which it is built.
+	Root string
 	// Import is the package's import path.
 	Import string
 	// Work describes how the package was imported if it is tested as a copy. It is nil if the package is tested in
@@ -54,14 +57,16 @@ type Package struct {
 	// Offline restricts Build to modules that are already in Go's module cache.
 	Offline bool
 
-	copied bool // Root is a temporary copy of the student's files
+	copied bool   // Root is a temporary copy of the student's files
+	dir    string // the package's folder, unless it is copied
 }
 
 // runnerPackage provides the main function of the test program.
 const runnerPackage = "tabraft/raft/lab/harness/runner"
 
-// inPlace returns the Package for dir, which must be in a module that builds without rewriting.
-func inPlace(ctx context.Context, dir string) (*Package, error) {
+// inPlace returns the Package for a folder in a module that builds without rewriting.
+func inPlace(ctx context.Context, from Location) (*Package, error) {
+	dir := from.Dir()
 	command := toolchain.Command(ctx, dir, "list", "-e", "-json=Dir,ImportPath,Name,Module,Error", ".", runnerPackage)
 	out, err := toolchain.Output(ctx, command)
 	if err != nil {
@@ -87,25 +92,15 @@ func inPlace(ctx context.Context, dir string) (*Package, error) {
 		return nil, fmt.Errorf("%s is in a module without the lab's packages; "+
 			"create one with `tabraft lab new FOLDER` and put your files into it", dir)
 	}
-	return &Package{Dir: p.Dir, Root: p.Module.Dir, Import: p.ImportPath}, nil
+	return &Package{From: from, Root: p.Module.Dir, Import: p.ImportPath, dir: p.Dir}, nil
 }
 
 // Year returns the course year that the package was written for, or 0 if it is unknown.
-func (p *Package) Year() course.Year {
-	files, folder, err := Source(p.Dir)
-	if err != nil {
-		return 0
-	}
-	return submission.YearOf(files, folder)
-}
+func (p *Package) Year() course.Year { return p.From.Year() }
 
 // Source returns the text of a file of the Raft's package, or nil.
 func (p *Package) Source(file string) []byte {
-	files, folder, err := Source(p.Dir)
-	if err != nil {
-		return nil
-	}
-	text, _ := fs.ReadFile(files, path.Join(folder, file))
+	text, _ := fs.ReadFile(p.From.Files, path.Join(p.From.Folder, file))
 	return text
 }
 
@@ -114,7 +109,7 @@ func (p *Package) folder() string {
 	if p.copied {
 		return "."
 	}
-	folder, err := filepath.Rel(p.Root, p.Dir)
+	folder, err := filepath.Rel(p.Root, p.dir)
 	if err != nil {
 		return "."
 	}
@@ -123,7 +118,8 @@ func (p *Package) folder() string {
 
 // Parts returns the packages that make up a service. It returns nil for a Raft.
 func (p *Package) Parts() []submission.Part {
-	return submission.PartsOf(os.DirFS(p.Root), p.folder(), p.Import)
+	parts, _ := submission.PartsOf(os.DirFS(p.Root), p.folder())
+	return parts
 }
 
 // Cases returns the tests of a service for a year, or nil for a Raft.
@@ -256,10 +252,15 @@ func CanBuild(ctx context.Context, target string) error {
 		return err
 	}
 	defer os.RemoveAll(temp)
-	p := &Package{Dir: filepath.Join(temp, "raft"), Root: filepath.Join(temp, "raft"), Import: "raft", Target: target}
-	if err := New(p.Dir); err != nil {
+	dir := filepath.Join(temp, "raft")
+	if err := New(dir); err != nil {
 		return err
 	}
+	from, err := Named(dir)
+	if err != nil {
+		return err
+	}
+	p := &Package{From: from, Root: dir, Import: "raft", Target: target, dir: dir}
 	if err := p.Build(ctx, filepath.Join(temp, "program")); err != nil {
 		return fmt.Errorf("this computer cannot build the lab's own files: %w", err)
 	}

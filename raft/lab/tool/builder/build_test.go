@@ -94,9 +94,21 @@ func TestBuildError(t *testing.T) {
 	}
 }
 
-// Files returns the same files for a package's folder and for its txtar archive.
+func importedFiles(at string) (map[string]string, error) {
+	l, err := Locate(at)
+	if err != nil {
+		return nil, err
+	}
+	m, err := l.importAlone("myraft")
+	if err != nil {
+		return nil, err
+	}
+	return m.work.Sources(), nil
+}
+
+// A package's folder and its txtar archive give the same files.
 func TestArchive(t *testing.T) {
-	files, err := Files("../../textbook")
+	files, err := importedFiles("../../textbook")
 	must.Succeed(t, err)
 	archive := &txtar.Archive{}
 	for name, text := range files {
@@ -108,7 +120,7 @@ func TestArchive(t *testing.T) {
 	q, err := Open(t.Context(), one)
 	must.Succeed(t, err)
 	defer q.Close()
-	again, err := Files(one)
+	again, err := importedFiles(one)
 	if err != nil || !maps.Equal(again, files) || !strings.Contains(string(text), "-- raft.go --") ||
 		strings.Contains(string(text), "_test.go --") || q.Work.Package != "textbook" {
 		t.Errorf("%v, %q:\n%.500s", err, q.Work.Package, text)
@@ -125,8 +137,8 @@ func TestOpenNamesTheRaftOfTheCheckout(t *testing.T) {
 	})
 	must.Succeed(t, err)
 	raft := filepath.Join(root, "raft1")
-	if at, err := Locate(root); err != nil || at != raft {
-		t.Errorf("the whole checkout: %s, %v", at, err)
+	if at, err := Locate(root); err != nil || at.Dir() != raft {
+		t.Errorf("the whole checkout: %s, %v", at.Dir(), err)
 	}
 	want := "itself. Name the folder of the one that you mean: " + raft
 	for _, name := range []string{"labrpc", "raftapi", "main"} {
@@ -200,7 +212,7 @@ func TestNewFromAdvises(t *testing.T) {
 	tier.Lab(t)
 	t.Setenv("GOPROXY", "off")
 	t.Setenv("GOFLAGS", sharedCacheFlags)
-	textbook, err := Files("../../textbook")
+	textbook, err := importedFiles("../../textbook")
 	must.Succeed(t, err)
 	for change, want := range map[string]string{
 		"applyCh chan ApplyMsg, gid ...int) *Raft {":                                  "",

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"tabraft/raft/lab/tool/submission"
 )
 
 var (
@@ -17,7 +19,7 @@ var (
 // It omits unreadable files, which the compiler then reports.
 func Embedded(files fs.FS, folder, source string) map[string]string {
 	found := map[string]string{}
-	inside, err := fs.Sub(files, folder)
+	inside, err := submission.Sub(files, folder)
 	if err != nil {
 		return found
 	}
@@ -48,14 +50,10 @@ func Embedded(files fs.FS, folder, source string) map[string]string {
 
 // embeddedBy returns the files that the go:embed directives of a submission.Work refer to, keyed by their paths in the
 // Work.
-func embeddedBy(sources map[string]string, checkout fs.FS, folder string) map[string]string {
+func embeddedBy(work *submission.Work, files fs.FS) map[string]string {
 	all := map[string]string{}
-	for name, source := range sources {
-		from := path.Dir(name)
-		if from == "." {
-			from = folder
-		}
-		for inside, text := range Embedded(checkout, from, source) {
+	for name, source := range work.Files {
+		for inside, text := range Embedded(files, work.Folders[path.Dir(name)], source) {
 			all[path.Join(path.Dir(name), inside)] = text
 		}
 	}

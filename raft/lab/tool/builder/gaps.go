@@ -4,29 +4,22 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io/fs"
-	"path"
 	"slices"
 	"strings"
 
 	"tabraft/raft/lab/harness/gapcases"
 	"tabraft/raft/lab/harness/runner"
+	"tabraft/raft/lab/tool/submission"
 )
 
 // gapHooks returns the file that lets package gapcases call into the student's package, or "" if it has no gaps.
 func (p *Package) gapHooks() string {
-	files, folder, err := Source(p.Dir)
-	if err != nil {
-		return ""
-	}
-	names, _ := fs.Glob(files, path.Join(folder, "*.go"))
+	sources, _ := submission.ReadSources(p.From.Files, p.From.Folder) // the build reports errors
 	var texts []string
-	for _, name := range names {
-		text, err := fs.ReadFile(files, name)
-		if err != nil || strings.HasSuffix(name, "_test.go") {
-			continue
+	for _, s := range sources {
+		if !strings.HasSuffix(s.Name, "_test.go") {
+			texts = append(texts, s.Text)
 		}
-		texts = append(texts, string(text))
 	}
 	if !slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(text, gapcases.Mark) }) {
 		return ""

@@ -47,7 +47,7 @@ func TestThirdPartyModules(t *testing.T) {
 	} {
 		t.Setenv(name, value)
 	}
-	files, err := Files("../../textbook")
+	files, err := importedFiles("../../textbook")
 	must.Succeed(t, err)
 	delete(files, "persister.go")
 	for name, text := range files {

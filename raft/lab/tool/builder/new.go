@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -37,30 +38,33 @@ func New(dir string) error {
 	})
 }
 
-// NewFrom is like New, but imports the Raft at from: a package in a course's checkout of any year, or an archive. A
-// service is imported together with its Raft. The Advice of the returned Work lists what the student must change before
-// the module can be tested.
+// NewFrom is like New, but imports the package that Locate finds at from. A service is imported together with its Raft,
+// and the page's Raft with its services. The Advice of the returned Work lists what the student must change before the
+// module can be tested.
 func NewFrom(ctx context.Context, dir, from string) (*submission.Work, error) {
-	from, err := Locate(from)
+	l, err := Locate(from)
 	if err != nil {
 		return nil, err
 	}
 	var work *submission.Work
 	err = create(dir, func(name string) (module, error) {
-		m, err := importModule(from, name)
+		m, err := l.moduleOf(l.ImportForEditor(name))
 		if err != nil {
 			return m, err
 		}
 		work = m.work
-		if parts := submission.PartsOf(folderOf(m.files), ".", name); len(parts) > 0 {
-			m.addTests(parts, (&Package{Dir: from}).Year())
+		if l.Kind != "" {
+			m.addTests(name, ".", l.Year())
 			return m, nil
+		}
+		for _, service := range work.Services {
+			m.addTests(name, service, submission.YearOf(l.Files, work.Folders[service]))
 		}
 		if own := m.files[testFile]; own != "" {
 			m.files["own_"+testFile] = own
 		}
 		m.files[testFile] = submission.Rename(lab.Texts(lab.Skeleton, "skeleton")[testFile], work.Package)
-		if year := (&Package{Dir: from}).Year(); year != 0 {
+		if year := l.Year(); year != 0 {
 			m.files[testFile] += fmt.Sprintf("\n// Use the tests and the result lines of this course year.\n"+
 				"func init() { suite.TestsOf(%d) }\n", int(year))
 		}
@@ -75,24 +79,21 @@ func NewFrom(ctx context.Context, dir, from string) (*submission.Work, error) {
 // serviceTestFile is the name of the generated file with a service's test functions.
 const serviceTestFile = "service_test.go"
 
-// folderOf returns the given files as an in-memory file system.
-func folderOf(files map[string]string) fs.FS {
-	all := fstest.MapFS{}
-	for name, text := range files {
-		all[name] = &fstest.MapFile{Data: []byte(text)}
+// addTests adds the test functions to a service's folder in the module with the given name, so that go test runs the
+// lab's tests.
+func (m module) addTests(name, folder string, year course.Year) {
+	files := fstest.MapFS{"go.mod": {Data: []byte("module " + name)}}
+	for file, text := range m.files {
+		files[file] = &fstest.MapFile{Data: []byte(text)}
 	}
-	return all
-}
-
-// addTests adds the test functions to the module of a service, so that go test runs the lab's tests.
-func (m module) addTests(parts []submission.Part, year course.Year) {
-	if own := m.files[serviceTestFile]; own != "" {
-		m.files["own_"+serviceTestFile] = own
+	parts, _ := submission.PartsOf(files, folder)
+	if own := m.files[path.Join(folder, serviceTestFile)]; own != "" {
+		m.files[path.Join(folder, "own_"+serviceTestFile)] = own
 	}
 	imports, lab := submission.Program(parts, year)
 	var b strings.Builder
 	fmt.Fprintf(&b, "package %s_test\n\nimport (\n\t\"testing\"\n\n%s\t%q\n)\n\n",
-		m.work.Package, imports, "tabraft/raft/lab/suite")
+		submission.PackageName(files, folder), imports, "tabraft/raft/lab/suite")
 	fmt.Fprintf(&b, "// lab has the functions that the course's tests call.\nvar lab = %s\n\n", lab)
 	for _, part := range parts {
 		for _, c := range kvsuite.Cases(part.Kind, year) {
@@ -103,7 +104,7 @@ func (m module) addTests(parts []submission.Part, year course.Year) {
 	if err != nil {
 		panic(err) // cannot happen, because the source generated above is valid
 	}
-	m.files[serviceTestFile] = string(text)
+	m.files[path.Join(folder, serviceTestFile)] = string(text)
 }
 
 // disabledSuffix is appended to the name of a test file that does not compile in the new module.

@@ -17,7 +17,6 @@ import (
 	"context"
 	"errors"
 	"go/ast"
-	"go/build"
 	"go/parser"
 	"go/token"
 	"go/version"
@@ -32,7 +31,6 @@ import (
 
 	"golang.org/x/mod/modfile"
 
-	"tabraft/raft/input"
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/submission"
@@ -59,7 +57,7 @@ type Package struct {
 	Race bool
 
 	checkout fs.FS
-	isStd    func(importPath string) bool
+	imports  *submission.Resolver
 	module   string
 	mod, sum []byte
 	// submission, if not nil, holds a student's files, which replace the checkout's files. See With.
@@ -81,18 +79,15 @@ type file struct {
 	embedded map[string]string
 }
 
-// Open reads the package in a folder of a checkout. The checkout's root is the folder with go.mod or, in the years
-// without one, the parent of labrpc. The error is ErrNoTests or ErrProcesses if the package's own tests cannot be used.
+// Open reads the package in a folder of a checkout, as submission.Package.Checkout returns them. The error is
+// ErrNoTests or ErrProcesses if the package's own tests cannot be used.
 func Open(ctx context.Context, checkout fs.FS, folder string) (*Package, error) {
-	env, err := toolchain.Output(ctx, toolchain.Command(ctx, os.TempDir(), "env", "GOVERSION", "GOROOT"))
+	release, err := toolchain.Output(ctx, toolchain.Command(ctx, os.TempDir(), "env", "GOVERSION"))
 	if err != nil {
 		return nil, err
 	}
-	release, root, _ := strings.Cut(string(env), "\n")
-	p := &Package{Folder: folder, checkout: checkout, isStd: func(at string) bool {
-		return hasGo(os.DirFS(strings.TrimSpace(root)), "src/"+at)
-	}}
-	p.readModule(release)
+	p := &Package{Folder: folder, checkout: checkout, imports: submission.NewResolver(checkout, folder)}
+	p.readModule(string(release))
 	if err := p.load(); err != nil {
 		return nil, err
 	}
@@ -165,17 +160,27 @@ func constructor(files []*file) *ast.FuncDecl {
 }
 
 // readModule reads go.mod. A checkout without go.mod gets the language version of the installed Go release, which is
-// also what go test uses in GOPATH mode.
+// also what go test uses in GOPATH mode. If each package is a module of its own, the copy is one module, with the
+// version and the requirements of the tested package.
 func (p *Package) readModule(release string) {
-	saved, _ := fs.ReadFile(p.checkout, "go.mod")
-	text, _ := input.Text(saved)
-	if modfile.ModulePath([]byte(text)) == "" {
+	mod := p.imports.Mod
+	p.module = "course"
+	if mod == nil {
 		number, _, _ := strings.Cut(strings.TrimSpace(release), " ")
-		text = "module course\n\ngo " + strings.TrimPrefix(version.Lang(number), "go") + "\n"
+		p.mod = []byte("module course\n\ngo " + strings.TrimPrefix(version.Lang(number), "go") + "\n")
+		return
 	}
-	p.mod, p.module = []byte(text), modfile.ModulePath([]byte(text))
-	p.sum, _ = fs.ReadFile(p.checkout, "go.sum") // if it is missing, the go command writes one
+	p.mod = modfile.Format(mod.Syntax)
+	if p.imports.ModFolder == "." {
+		p.module = mod.Module.Mod.Path
+	} else {
+		p.mod = moduleLine.ReplaceAll(p.mod, []byte("module course"))
+	}
+	// If go.sum is missing, the go command writes one.
+	p.sum, _ = fs.ReadFile(p.checkout, path.Join(p.imports.ModFolder, "go.sum"))
 }
+
+var moduleLine = regexp.MustCompile(`(?m)^module .*`)
 
 // load reads the package, and all of the checkout's packages that it imports.
 func (p *Package) load() error {
@@ -195,7 +200,7 @@ func (p *Package) load() error {
 		p.folders[folder] = files
 		for _, f := range files {
 			for _, at := range f.imports() {
-				if to := p.resolve(at, folder); to != "" {
+				if to := p.resolve(f, at); to != "" {
 					todo = append(todo, to)
 				}
 			}
@@ -215,37 +220,23 @@ func (p *Package) files(yield func(*file) bool) {
 	}
 }
 
-// resolve returns the folder of an imported package, or "" if the package is not in the checkout. Before Go modules, an
-// import path was relative, or began at a GOPATH that may be anywhere above the checkout.
-func (p *Package) resolve(at, from string) string {
-	if p.isStd(at) {
-		return ""
+// resolve returns the folder of a package that a file imports, or "" if the package is not in the checkout.
+func (p *Package) resolve(f *file, at string) string {
+	from := path.Dir(f.path)
+	if f.submitted && p.submission.imports[importIn{from, at}] != "" {
+		return p.submission.imports[importIn{from, at}]
 	}
-	var candidates []string
-	switch inside, inModule := strings.CutPrefix(at+"/", p.module+"/"); {
-	case build.IsLocalImport(at):
-		candidates = []string{path.Join(from, at)}
-	case inModule:
-		candidates = []string{path.Clean(inside)}
-	case !p.requires(at):
-		for rest, more := at, true; more; _, rest, more = strings.Cut(rest, "/") {
-			candidates = append(candidates, rest, path.Join(path.Dir(p.Folder), rest))
-		}
-	}
-	for _, folder := range candidates {
+	return p.find(at, from)
+}
+
+// find returns the folder that an import path names in the course's layout, or "".
+func (p *Package) find(at, from string) string {
+	for _, folder := range p.imports.Candidates(submission.CoursePath(at), from) {
 		if hasGo(p.checkout, folder) || p.submission.has(folder) {
 			return folder
 		}
 	}
 	return ""
-}
-
-// requires reports whether an import path belongs to a module that go.mod requires.
-func (p *Package) requires(at string) bool {
-	mod, err := modfile.ParseLax("go.mod", p.mod, nil)
-	return err == nil && slices.ContainsFunc(mod.Require, func(r *modfile.Require) bool {
-		return strings.HasPrefix(at+"/", r.Mod.Path+"/")
-	})
 }
 
 func hasGo(files fs.FS, folder string) bool {

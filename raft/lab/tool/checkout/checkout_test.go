@@ -16,6 +16,7 @@ import (
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout"
 	"tabraft/raft/lab/tool/checkout/sample"
+	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/lab/tool/toolchain"
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
@@ -279,14 +280,14 @@ func TestSubmissionCannotChangeTheTester(t *testing.T) {
 	files["src/raft/own_test.go"] = "package raft\n\nfunc TestMain(m *testing.M) {}\n"
 	delete(files, "src/raft/persist.go")
 	delete(files, "src/raft/log.go")
-	merged, err := clean.With(os.DirFS(files.Write(t)), "src/raft")
+	merged, err := clean.With(submission.At(os.DirFS(files.Write(t)), "src/raft"))
 	must.Succeed(t, err)
 	run, _ := runner(t, merged)
 	want(t, run(election), suite.Passed)
 	want(t, run(restart), suite.Failed, "commit index=1")
 
 	files["src/raft/forge.go"] = "package raft\n\nimport _ \"tabraft/raft/lab/harness/probe\"\n"
-	if _, err := clean.With(os.DirFS(files.Write(t)), "src/raft"); err == nil {
+	if _, err := clean.With(submission.At(os.DirFS(files.Write(t)), "src/raft")); err == nil {
 		t.Error("a submission may import the probe")
 	}
 }

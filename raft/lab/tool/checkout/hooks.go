@@ -74,7 +74,7 @@ func (p *Package) copyOf(f *file, placedHooks map[string]bool) string {
 		e.insert(f.tree.Name.End(), fmt.Sprintf("; import _probe %q", probePackage))
 	}
 	for i, at := range f.imports() {
-		if to := p.resolve(at, path.Dir(f.path)); to != "" && path.Join(p.module, to) != at {
+		if to := p.resolve(f, at); to != "" && path.Join(p.module, to) != at {
 			e.replace(f.tree.Imports[i].Path, strconv.Quote(path.Join(p.module, to)))
 		}
 	}

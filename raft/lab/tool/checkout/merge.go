@@ -16,28 +16,99 @@ import (
 
 // A studentWork is a student's version of a package of the course.
 type studentWork struct {
-	files fs.FS
-	// folder is the package's folder in files, and courseFolder is its folder in the course.
-	folder, courseFolder string
+	submission.Package
+	// courseFolder is the package's folder in the course.
+	courseFolder string
+	// folders maps folders of the course to those of the submission that replace them. See folderFor for the others.
+	folders map[string]string
+	// inCourse is the reverse of folders.
+	inCourse map[string]string
+	// imports has the folder in the course for each import of the student's own packages.
+	imports map[importIn]string
 }
 
-// With returns the course's package with a student's files in place of the skeleton. folder is the package's folder in
-// the submission, and the student's other packages are found relative to it. The tester's files are always the
+// An importIn is an import path, as the package in a folder of the course uses it.
+type importIn struct{ folder, path string }
+
+// With returns the course's package with a student's files in place of the skeleton. Each package that the student's
+// one imports replaces its counterpart in the course, wherever the submission has it. The tester's files are always the
 // course's. Any other file of the course is kept unless the student has submitted it or redeclared one of its names.
-func (p *Package) With(files fs.FS, folder string) (*Package, error) {
+func (p *Package) With(work submission.Package) (*Package, error) {
+	s := &studentWork{
+		Package: work, courseFolder: p.Folder,
+		folders:  map[string]string{p.Folder: work.Folder},
+		inCourse: map[string]string{work.Folder: p.Folder},
+		imports:  map[importIn]string{},
+	}
+	for _, d := range work.Dependencies {
+		if d.Folder == "" {
+			continue
+		}
+		from := s.inCourse[d.From]
+		if s.inCourse[d.Folder] == "" {
+			to := p.counterpart(work, d, from)
+			if to == "" || s.folders[to] != "" || p.extends(work, d.Folder, to) {
+				to = path.Join("submitted", d.Folder)
+			}
+			s.inCourse[d.Folder], s.folders[to] = to, d.Folder
+		}
+		s.imports[importIn{from, d.Path}] = s.inCourse[d.Folder]
+	}
 	merged := *p
-	merged.submission = &studentWork{files, folder, p.Folder}
+	merged.submission = s
 	if err := merged.load(); err != nil {
 		return nil, err
 	}
 	for f := range merged.files {
 		for _, at := range f.imports() {
-			if strings.HasPrefix(at, "tabraft/") && merged.resolve(at, path.Dir(f.path)) == "" {
+			if strings.HasPrefix(at, "tabraft/") && merged.resolve(f, at) == "" {
 				return nil, fmt.Errorf("%s imports %s, which the course does not have", f.path, at)
 			}
 		}
 	}
 	return &merged, nil
+}
+
+// counterpart returns the folder in the course for a package that a submission imports, or "". The importing package is
+// in the course's folder from.
+func (p *Package) counterpart(work submission.Package, d submission.Dependency, from string) string {
+	if raft := p.RaftFolder(); d.Folder == work.Raft && raft != "" {
+		return raft
+	}
+	if folder := p.find(d.Path, from); folder != "" && folder != p.Folder {
+		return folder
+	}
+	// The page has a sharded service's rsm in that service's own folder.
+	for _, folder := range slices.Sorted(maps.Keys(p.folders)) {
+		if path.Base(folder) == path.Base(d.Folder) && folder != p.Folder {
+			return folder
+		}
+	}
+	if beside := translate(d.Folder, work.Folder, p.Folder); fs.ValidPath(beside) {
+		return beside
+	}
+	return ""
+}
+
+// extends reports whether a submitted package imports the lab's version of a package of the course, so that it cannot
+// replace that package. `lab new -from` keeps a student's additions to raftapi in this way.
+func (p *Package) extends(work submission.Package, submitted, inCourse string) bool {
+	files, _ := readFolder(work.Files, submitted, inCourse) // load reports errors
+	return slices.ContainsFunc(files, func(f *file) bool {
+		return slices.ContainsFunc(f.imports(), func(at string) bool {
+			return strings.HasPrefix(at, "tabraft/") && p.find(at, inCourse) == inCourse
+		})
+	})
+}
+
+// RaftFolder returns the folder of the Raft that the tests use, or "". A clean copy may have only the tester there.
+func (p *Package) RaftFolder() string {
+	for _, folder := range slices.Sorted(maps.Keys(p.folders)) {
+		if name := path.Base(folder); name == "raft" || name == "raft1" {
+			return folder
+		}
+	}
+	return ""
 }
 
 // TesterFiles returns the paths of the files that a submission cannot replace.
@@ -74,14 +145,23 @@ func (p *Package) Relative(file string) string {
 	return strings.TrimPrefix(file, path.Join(p.module, p.Folder)+"/")
 }
 
-// folderFor maps a folder of the course to the corresponding folder in the submission.
+// folderFor maps a folder of the course to the corresponding folder in the submission, or to "". One that the student's
+// code does not import is in the same place, as seen from the tested package.
 func (s *studentWork) folderFor(folder string) string {
-	relative, _ := filepath.Rel(s.courseFolder, folder) // cannot fail, because both paths are clean and relative
-	return path.Join(s.folder, filepath.ToSlash(relative))
+	if same := translate(folder, s.courseFolder, s.Folder); s.folders[folder] == "" && s.inCourse[same] == "" {
+		return same
+	}
+	return s.folders[folder]
+}
+
+// translate returns the folder that is in the same place relative to the folder to as folder is relative to from.
+func translate(folder, from, to string) string {
+	relative, _ := filepath.Rel(from, folder) // cannot fail, because both paths are clean and relative
+	return path.Join(to, filepath.ToSlash(relative))
 }
 
 func (s *studentWork) has(folder string) bool {
-	return s != nil && fs.ValidPath(folder) && hasGo(s.files, s.folderFor(folder))
+	return s != nil && fs.ValidPath(folder) && hasGo(s.Files, s.folderFor(folder))
 }
 
 // read returns the course's files in a folder, merged with the submission's files if there is a submission.
@@ -91,7 +171,7 @@ func (p *Package) read(folder string) ([]*file, error) {
 	if err != nil || !p.submission.has(folder) || isGiven && folder != p.Folder && !p.submission.hasRaft(folder) {
 		return files, err
 	}
-	own, err := readFolder(p.submission.files, p.submission.folderFor(folder), folder)
+	own, err := readFolder(p.submission.Files, p.submission.folderFor(folder), folder)
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +181,8 @@ func (p *Package) read(folder string) ([]*file, error) {
 		if i := slices.IndexFunc(files, same(f)); i >= 0 {
 			f.tester = files[i].tester // the course's version decides whether a file is the tester's
 		}
-		return f.tester
+		// `lab new -from` has written GroupFile in place of a declaration of the tester.
+		return f.tester || path.Base(f.path) == submission.GroupFile && slices.ContainsFunc(files, declaresGid)
 	})
 	declared := map[string]bool{}
 	for _, f := range own {
@@ -118,10 +199,12 @@ func (p *Package) read(folder string) ([]*file, error) {
 	return files, nil
 }
 
+func declaresGid(f *file) bool { return f.tester && submission.Declarations(f.tree)["Gid"] }
+
 // hasRaft reports whether the submission has a Raft in a folder. The teacher's clean copy of that folder may contain
 // only the tester.
 func (s *studentWork) hasRaft(folder string) bool {
-	own, _ := readFolder(s.files, s.folderFor(folder), folder)
+	own, _ := readFolder(s.Files, s.folderFor(folder), folder)
 	return constructor(slices.DeleteFunc(own, func(f *file) bool { return f.tester })) != nil &&
 		strings.HasPrefix(path.Base(folder), "raft")
 }

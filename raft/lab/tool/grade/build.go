@@ -12,6 +12,7 @@ import (
 
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/gowasm"
+	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/lab/tool/toolchain"
 )
 
@@ -61,7 +62,11 @@ func (g *grading) compile(ctx context.Context, s *staged, program string, onText
 		}
 		return err
 	}
-	p, err := builder.Copy(s.dir, importPath)
+	return g.compileWithBuiltinTests(ctx, s, program, onTextbook)
+}
+
+func (g *grading) compileWithBuiltinTests(ctx context.Context, s *staged, program string, onTextbook bool) error {
+	p, err := builder.Copy(builder.Location{Found: submission.Found{Package: s.Package}}, importPath)
 	if err != nil {
 		return err
 	}

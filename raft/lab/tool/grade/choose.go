@@ -5,7 +5,6 @@ import (
 	"go/parser"
 	"go/token"
 	"maps"
-	"os"
 	"path"
 	"slices"
 	"strings"
@@ -20,7 +19,7 @@ import (
 // A candidate is a Raft or service found in a submission, which may contain several.
 type candidate struct {
 	*tree
-	folder string
+	submission.Package
 	// If several files in the folder declare Make, file is the one that this candidate uses, and excluded lists the
 	// rest.
 	file     string
@@ -28,12 +27,12 @@ type candidate struct {
 }
 
 // name returns the path of the candidate in the submission.
-func (c candidate) name() string { return path.Join(c.prefix, c.folder, c.file) }
+func (c candidate) name() string { return path.Join(c.prefix, c.Folder, c.file) }
 
 // syntaxError returns the first syntax error in the candidate's files, or nil.
 func (c candidate) syntaxError() error {
 	for _, name := range slices.Sorted(maps.Keys(c.files)) {
-		if path.Dir(name) == c.folder && path.Ext(name) == ".go" {
+		if path.Dir(name) == c.Folder && path.Ext(name) == ".go" {
 			if _, err := parser.ParseFile(token.NewFileSet(), path.Base(name), c.files[name].Data, 0); err != nil {
 				return err
 			}
@@ -49,41 +48,30 @@ type chooser struct {
 	dir        string
 	service    course.Kind
 	copies     map[string]*staged // by the name of the candidate
+	packages   []candidate        // of every kind
 }
 
-// candidates returns the Rafts of the submission, or its services.
-func (ch *chooser) candidates() (all []candidate) {
+// findPackages lists the Rafts and services of all trees. A folder with several files that declare Make has a Raft for
+// each.
+func (ch *chooser) findPackages() {
 	for _, t := range ch.trees {
-		if ch.service != "" {
-			for _, folder := range submission.Services(t.files, ch.service) {
-				all = append(all, candidate{tree: t, folder: folder})
+		files := t.indexed()
+		for _, p := range submission.Packages(files) {
+			makers := submission.RaftFiles(files, p.Folder)
+			if p.Kind != "" || len(makers) == 1 {
+				ch.packages = append(ch.packages, candidate{tree: t, Package: p})
+				continue
 			}
-			continue
-		}
-		folders := map[string]fstest.MapFS{}
-		for name, file := range t.files {
-			if folders[path.Dir(name)] == nil {
-				folders[path.Dir(name)] = fstest.MapFS{}
+			for i, file := range makers {
+				ch.packages = append(ch.packages, candidate{t, p, file, slices.Delete(slices.Clone(makers), i, i+1)})
 			}
-			folders[path.Dir(name)][name] = file
-		}
-		for _, folder := range slices.Sorted(maps.Keys(folders)) {
-			all = append(all, raftsIn(t, folder, folders[folder])...)
 		}
 	}
-	return all
 }
 
-// raftsIn returns the Rafts in a folder, given its files.
-func raftsIn(t *tree, folder string, files fstest.MapFS) (all []candidate) {
-	makers := submission.RaftFiles(files, folder)
-	if len(makers) == 1 {
-		return []candidate{{tree: t, folder: folder}}
-	}
-	for i, file := range makers {
-		all = append(all, candidate{t, folder, file, slices.Delete(slices.Clone(makers), i, i+1)})
-	}
-	return all
+// candidates returns the submission's packages of a kind.
+func (ch *chooser) candidates(kind course.Kind) []candidate {
+	return slices.DeleteFunc(slices.Clone(ch.packages), func(c candidate) bool { return c.Kind != kind })
 }
 
 // choose returns the candidate to grade. If the teacher must choose, the Selection has a Remedy.
@@ -129,7 +117,7 @@ func (ch *chooser) choose(all []candidate) (candidate, Selection) {
 func (ch *chooser) isSkeleton(c candidate) bool {
 	own := fstest.MapFS{}
 	for name, file := range c.files {
-		if path.Dir(name) == c.folder && !slices.Contains(c.excluded, path.Base(name)) {
+		if path.Dir(name) == c.Folder && !slices.Contains(c.excluded, path.Base(name)) {
 			own[path.Base(name)] = file
 		}
 	}
@@ -155,6 +143,6 @@ func samePath(a, b string) bool { return submission.EntryName(a) == submission.E
 // version describes a candidate that is not the skeleton.
 func (ch *chooser) version(c candidate) submission.Version {
 	s, err := ch.copy(c)
-	return submission.Version{Files: os.DirFS(s.top), Folder: c.folder,
+	return submission.Version{Package: s.Package,
 		Data: fmt.Sprintf("%q %q %v", s.data, slices.Sorted(maps.Values(s.embedded)), err)}
 }

@@ -77,7 +77,7 @@ func (c *Course) CheckClean(ctx context.Context, p *Points) error {
 // addCourseFiles records in s which of the course's files, other than the tester, are compiled with a submission. It
 // returns source, or nil if CheckClean could not check those files for a solution, which leaves the grade empty.
 func (c *Course) addCourseFiles(source *staged, s *Selection) (*staged, error) {
-	if c == nil || source == nil {
+	if c == nil {
 		return source, nil
 	}
 	p, err := c.withSubmission(source)

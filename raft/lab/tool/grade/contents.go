@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing/fstest"
 
+	"golang.org/x/tools/txtar"
+
 	"tabraft/raft/lab/tool/submission"
 )
 
@@ -41,6 +43,19 @@ type tree struct {
 	files   fstest.MapFS // .go files, go.mod and go.sum
 	small   fstest.MapFS // the other files that were read
 	skipped fstest.MapFS // the files and hidden folders that were not read, without content
+}
+
+// indexed returns the Go files in a form that lists a folder without searching all files, as a MapFS does.
+func (t *tree) indexed() fs.FS {
+	archive := &txtar.Archive{}
+	for name, file := range t.files {
+		archive.Files = append(archive.Files, txtar.File{Name: name, Data: file.Data})
+	}
+	files, err := txtar.FS(archive)
+	if err != nil { // a file has the name of a folder, which is reported when the files are copied
+		return t.files
+	}
+	return files
 }
 
 // An unreadable records an archive or a symbolic link that could not be read, and the reason.

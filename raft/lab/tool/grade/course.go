@@ -1,11 +1,11 @@
 package grade
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -38,16 +38,16 @@ var partSuffix = regexp.MustCompile(`\d[A-D]$`)
 // OpenCourse opens the folder with a lab's tests, or a checkout with one Raft. It downloads the modules that the tests
 // need.
 func OpenCourse(ctx context.Context, at string) (*Course, error) {
-	if located, err := builder.Locate(at); err != nil {
-		return nil, err
-		// A service's folder stays as given, because Locate would replace the lock lab by its parent service.
-	} else if submission.ServiceIn(os.DirFS(at), ".") == "" {
-		at = located
+	// A service's folder stays as given, because Locate would replace the lock lab by its parent service.
+	l, err := builder.Named(at)
+	if err == nil && l.Kind == "" {
+		l, err = builder.Locate(at)
 	}
-	files, folder, err := builder.Source(at)
 	if err != nil {
 		return nil, err
 	}
+	at = cmp.Or(l.Dir(), at)
+	files, folder := l.Checkout()
 	p, err := checkout.Open(ctx, files, folder)
 	if errors.Is(err, checkout.ErrProcesses) {
 		return nil, fmt.Errorf("%s: %w or in the sandbox, so it cannot grade. %s", at, err, omitCourseAdvice)
@@ -55,7 +55,7 @@ func OpenCourse(ctx context.Context, at string) (*Course, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w; name the folder with the tests and the skeleton, such as src/raft", at, err)
 	}
-	c := &Course{Package: p, Dir: at, files: files, kind: submission.ServiceIn(files, folder)}
+	c := &Course{Package: p, Dir: at, files: files, kind: l.Kind}
 	if p.IsService() && c.kind == "" {
 		return nil, fmt.Errorf("%s has no skeleton of a Raft or of a known service", at)
 	}
@@ -137,11 +137,7 @@ func (c *Course) partsOf(letter string) (parts []string) {
 
 // withSubmission returns the course's package with the student's files in place of the skeleton.
 func (c *Course) withSubmission(s *staged) (*checkout.Package, error) {
-	folder, err := filepath.Rel(s.top, s.dir)
-	if err != nil {
-		return nil, err
-	}
-	p, err := c.With(os.DirFS(s.top), filepath.ToSlash(folder))
+	p, err := c.With(s.Package)
 	if err != nil {
 		return nil, &builder.BuildError{Lines: err.Error()}
 	}

@@ -7,9 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab"
 	"tabraft/raft/lab/tool/checkout/sample"
-	"tabraft/raft/lab/tool/mutants"
 	"tabraft/raft/lab/tool/toolchain"
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
@@ -35,24 +33,7 @@ func TestPointsNameTheCoursesTests(t *testing.T) {
 	}
 }
 
-// starterCourse returns the sample course with the lab's skeleton in place of the solution.
-func starterCourse(t *testing.T) sample.Files {
-	t.Helper()
-	files := sample.Checkout(t, "../../../..", "")
-	solution, err := mutants.TextbookFiles("../../../..")
-	must.Succeed(t, err)
-	for name := range solution {
-		if name != "persister.go" {
-			delete(files, "src/raft/"+name)
-		}
-	}
-	for _, name := range []string{"raft.go", "util.go"} {
-		text, err := lab.Text(lab.Skeleton, "skeleton/"+name)
-		must.Succeed(t, err)
-		files["src/raft/"+name] = strings.ReplaceAll(text, "tabraft/raft/lab/", "example.edu/ds/")
-	}
-	return files
-}
+func starterCourse(t *testing.T) sample.Files { return sample.Clean(t, "../../../..") }
 
 func TestNoGradeComesFromTheTeachersSolution(t *testing.T) {
 	tier.Lab(t)

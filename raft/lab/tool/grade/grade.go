@@ -9,7 +9,7 @@
 //	contents.go     reads a submission and its archives; referenced.go adds the files that its code names, and
 //	                clues.go notices work in other forms
 //	source.go       decides what is graded: choose.go picks a Raft, and choices.go reads the teacher's picks;
-//	                missing.go explains a submission without one, and unused.go lists the other files
+//	                missing.go and forms.go explain a submission without one, and unused.go lists the other files
 //	staged.go       copies that Raft
 //	points.go       points.txt: what each test is worth; pointsfile.go tokenizes it
 //	course.go       the teacher's own tests; clean.go checks that they come without a solution

@@ -21,11 +21,7 @@ import (
 // readers has the way in which each host reads a folder or an archive, by the platform that it builds for.
 var readers = map[gofiles.Platform]func(t *testing.T, at string) (map[string]string, error){
 	gofiles.Host: func(_ *testing.T, at string) (map[string]string, error) {
-		at, err := builder.Locate(at)
-		if err != nil {
-			return nil, err
-		}
-		return builder.Files(at)
+		return sample.Imported(at)
 	},
 	gofiles.Sandbox: func(t *testing.T, at string) (map[string]string, error) {
 		s, selection := stage(found(t, filepath.Dir(at))[0], t.TempDir(), "")
@@ -37,10 +33,15 @@ var readers = map[gofiles.Platform]func(t *testing.T, at string) (map[string]str
 	gofiles.Page: func(_ *testing.T, at string) (map[string]string, error) {
 		archive, err := os.ReadFile(at)
 		if err != nil { // a folder comes from `lab serve`
-			if at, err = builder.Locate(at); err != nil {
+			l, err := builder.Locate(at)
+			if err != nil {
 				return nil, err
 			}
-			return builder.PageFiles(at)
+			work, err := l.ImportForPage()
+			if err != nil {
+				return nil, err
+			}
+			return work.Sources(), nil
 		}
 		b, err := submission.ReadUpload([]txtar.File{{Name: "ann.zip", Data: archive}})
 		if err != nil {

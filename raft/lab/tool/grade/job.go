@@ -10,7 +10,6 @@ import (
 	"strings"
 	"sync"
 
-	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/submission"
@@ -41,8 +40,7 @@ func (g *grading) gradeSubmission(ctx context.Context, h *Submission) (m *Scorec
 	}
 	defer os.RemoveAll(j.dir)
 	g.reportProgress(h.Name, 0)
-	j.source, m.Selection = stage(h, filepath.Join(j.dir, "source"), g.Points.Service)
-	if j.source, err = g.Points.Course.addCourseFiles(j.source, &m.Selection); err != nil {
+	if j.source, m.Selection, err = g.Points.stage(h, filepath.Join(j.dir, "source")); err != nil {
 		return nil, err
 	}
 	if j.source != nil {
@@ -75,6 +73,10 @@ func (j *job) test(ctx context.Context) error {
 	switch noResult := (*noResultError)(nil); {
 	case j.buildErr != nil:
 		m.setBuildError(err, j.source)
+		if m.Remedy == "" && j.fitsOnlyBuiltinTests(ctx, j.source, w.program) {
+			m.Problem = "it was written for tabraft's lab, and does not compile with the course's tests\n" + m.Problem
+			m.Remedy = "grade it without -course"
+		}
 		return j.environmentError(ctx, err)
 	case errors.As(err, &noResult):
 		m.Problem, m.Tests, m.Points = "the sandbox could not start it: "+noResult.why, nil, 0
@@ -267,18 +269,11 @@ func (j *job) runOnTextbook(ctx context.Context, tests []*Test, original map[str
 // link returns the URL that opens a submission in the browser lab, or "" for a service that the browser lab cannot
 // open.
 func (g *grading) link(s *staged) string {
-	files, err := s.files, error(nil)
-	switch g.Points.Service {
-	case "":
-	case course.KVRaft, course.KVRaft1:
-		files, err = builder.PageFiles(s.dir)
-	default:
-		return ""
-	}
+	work, err := s.ImportForPage()
 	if err != nil {
 		return ""
 	}
-	packed, err := submission.Link(files)
+	packed, err := submission.Link(work.Sources())
 	if err != nil {
 		return "" // too large for a link
 	}

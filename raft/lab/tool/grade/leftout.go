@@ -27,7 +27,7 @@ func (ch *chooser) leftOut(chosen candidate, s *staged) map[string]string {
 	compiled := map[string]bool{}
 	for name, text := range s.files {
 		if !strings.Contains(name, "/") && gofiles.Sandbox.Matches(name, text) {
-			name = path.Join(chosen.folder, name)
+			name = path.Join(chosen.Folder, name)
 			compiled[path.Join(chosen.prefix, cmp.Or(s.renamed[name], name))] = true
 			clause = packageClause.FindString(text)
 		}

@@ -76,22 +76,26 @@ func (ch *chooser) explainUnread() (s Selection) {
 }
 
 // looseCode returns a file with a Raft that Go does not compile, and a file with a part of the graded package in a
-// folder that has no candidate. Each is "" if there is none.
+// folder that belongs to no Raft or service. Each is "" if there is none.
 func (ch *chooser) looseCode() (ignored, partial string) {
-	method, all := raftMethod, ch.candidates()
+	method := raftMethod
 	if ch.service != "" {
 		method = serviceMethod
 	}
 	for _, t := range ch.trees {
 		for _, name := range slices.Sorted(maps.Keys(t.files)) {
 			text, _ := input.Text(t.files[name].Data)
-			isHere := func(c candidate) bool { return c.tree == t && c.folder == path.Dir(name) }
+			belongs := func(c candidate) bool {
+				if c.tree != t || c.Kind != ch.service && slices.Contains(ch.service.Parts(), c.Kind) {
+					return false // such as an rsm without its service
+				}
+				return c.Folder == path.Dir(name) || c.Kind != "" && c.Uses(path.Dir(name))
+			}
 			switch {
 			case strings.HasSuffix(name, "_test.go"), strings.Contains("/"+name, copiedLabPath):
 			case ch.service == "" && looksLikeRaft([]byte(text)) && !gofiles.Linux.Matches(name, text):
 				ignored = path.Join(t.prefix, name)
-			case method.MatchString(text) && !slices.ContainsFunc(all, isHere) &&
-				submission.ServiceIn(t.files, path.Dir(name)) == "":
+			case method.MatchString(text) && !slices.ContainsFunc(ch.packages, belongs):
 				partial = path.Join(t.prefix, name)
 			}
 		}

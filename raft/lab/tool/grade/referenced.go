@@ -82,14 +82,14 @@ func (s *staged) addReferenced(c candidate) error {
 		// Files of the graded package have bare names. Files of other packages have paths relative to the checkout.
 		folder := path.Dir(name)
 		if folder == "." {
-			folder = c.folder
+			folder = c.Folder
 		}
 		if missing := builder.Embedded(c.skipped, folder, s.files[name]); len(missing) > 0 {
 			return &embedError{slices.Min(slices.Collect(maps.Keys(missing)))}
 		}
 	}
 	for name, file := range c.small {
-		inside, ok := strings.CutPrefix("./"+name, strings.TrimSuffix("./"+c.folder, "/.")+"/")
+		inside, ok := strings.CutPrefix("./"+name, strings.TrimSuffix("./"+c.Folder, "/.")+"/")
 		if ok && quoted[path.Base(name)] {
 			s.data[inside] = string(file.Data)
 		}

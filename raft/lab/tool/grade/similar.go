@@ -36,9 +36,8 @@ func WriteSimilar(dir string, submissions []*Submission, p *Points) error {
 		}
 	}
 	for _, solution := range solutions(p.Service) {
-		// Flatten the files into one folder, so that MOSS's file pattern matches them.
-		for name, text := range solution {
-			files["hand-ins/"+solutionFolder+"/"+strings.ReplaceAll(name, "/", "-")] = text
+		for name, text := range flatten(solution) {
+			files["hand-ins/"+solutionFolder+"/"+name] = text
 		}
 	}
 	if err := toolchain.WriteFiles(dir, files); err != nil {
@@ -54,9 +53,18 @@ func WriteSimilar(dir string, submissions []*Submission, p *Points) error {
 		if s == nil {
 			continue // grading reports the reason
 		}
-		if err := toolchain.WriteFiles(filepath.Join(dir, "hand-ins", folderOf(h)), s.files); err != nil {
+		if err := toolchain.WriteFiles(filepath.Join(dir, "hand-ins", folderOf(h)), flatten(s.files)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// flatten moves files into one folder, so that MOSS's file pattern matches them.
+func flatten(files map[string]string) map[string]string {
+	flat := map[string]string{}
+	for name, text := range files {
+		flat[strings.ReplaceAll(name, "/", "-")] = text
+	}
+	return flat
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"tabraft/raft/input"
@@ -45,9 +46,18 @@ func Select(s *Submission, p *Points) (Selection, error) {
 		return Selection{}, err
 	}
 	defer os.RemoveAll(temp)
-	copied, selection := stage(s, temp, p.Service)
-	_, err = p.Course.addCourseFiles(copied, &selection)
+	_, selection, err := p.stage(s, temp)
 	return selection, err
+}
+
+// stage is like the function stage, and also checks that the copy has what the tests need.
+func (p *Points) stage(s *Submission, dir string) (copied *staged, selection Selection, err error) {
+	copied, selection = stage(s, dir, p.Service)
+	if copied == nil || p.lacksPackage(copied, &selection) {
+		return nil, selection, nil
+	}
+	copied, err = p.Course.addCourseFiles(copied, &selection)
+	return copied, selection, err
 }
 
 // stage chooses the Raft to grade, or the service of the given kind, and copies it to a folder below dir. The first
@@ -63,7 +73,12 @@ func stage(s *Submission, dir string, service course.Kind) (*staged, Selection) 
 		return nil, selection
 	}
 	ch := &chooser{contents: c, submission: s, dir: dir, service: service, copies: map[string]*staged{}}
-	all := ch.candidates()
+	ch.findPackages()
+	all := ch.candidates(service)
+	other, hasOtherForm := ch.inOtherForm()
+	if hasOtherForm && !slices.ContainsFunc(all, candidate.isBegun) {
+		return nil, ch.explainOtherForm(other)
+	}
 	if len(all) == 0 {
 		return nil, ch.explainMissing()
 	}
@@ -72,9 +87,18 @@ func stage(s *Submission, dir string, service course.Kind) (*staged, Selection) 
 		return nil, selection
 	}
 	selection.Source = chosen.name()
+	if hasOtherForm {
+		note := fmt.Sprintf("%s, which is this lab in the form %s, does not count", other.name(), other.Kind)
+		selection.Note = strings.TrimPrefix(selection.Note+"; "+note, "; ")
+	}
+	if ch.isMixed(chosen) {
+		selection.Problem = "the files of a Raft and of a service are in one folder"
+		selection.setFix("put each package into its own folder, and pack them as one archive")
+		return nil, selection
+	}
 	copied, err := ch.copy(chosen)
 	if err != nil {
-		selection.setCopyError(err, chosen, copied.dir)
+		selection.setCopyError(err, chosen)
 		return nil, selection
 	}
 	if one, other, name := copied.collision(); name != "" {
@@ -90,9 +114,9 @@ func stage(s *Submission, dir string, service course.Kind) (*staged, Selection) 
 	return copied, selection
 }
 
-// setCopyError records why a candidate could not be copied to dir.
-func (s *Selection) setCopyError(err error, c candidate, dir string) {
-	s.Problem = strings.ReplaceAll(err.Error(), dir+": ", "")
+// setCopyError records why a candidate could not be copied.
+func (s *Selection) setCopyError(err error, c candidate) {
+	s.Problem = err.Error()
 	switch syntax, embed := c.syntaxError(), (*embedError)(nil); {
 	case errors.Is(err, submission.ErrNoRaft) && syntax != nil:
 		s.Problem = "the package does not compile: " + syntax.Error()

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/tool/builder"
+	"tabraft/raft/lab/tool/checkout/sample"
 	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/lab/tool/toolchain"
 	"tabraft/raft/testkit/must"
@@ -204,7 +204,7 @@ func TestWhateverIsGradedCanBeRerun(t *testing.T) {
 			t.Fatalf("%+v", selection)
 		}
 		for _, at := range []string{selection.Source, cmp.Or(test.choice, "ann.zip")} {
-			rerun, err := builder.Files(filepath.Join(dir, at))
+			rerun, err := sample.Imported(filepath.Join(dir, at))
 			if err != nil || !maps.Equal(rerun, graded.files) {
 				t.Errorf("%s: %v, %q", at, err, rerun)
 			}

@@ -29,11 +29,14 @@ import (
 
 // A staged is the Raft or service that will be graded, copied to a temporary folder.
 type staged struct {
-	top   string            // the root of the temporary copy
-	dir   string            // the folder of the Raft or service, below top
+	submission.Package // its Files are the copy
+
+	dir   string            // the folder of the Raft or service in the copy
 	key   string            // a hash of its files
-	files map[string]string // the student's own Go files
-	data  map[string]string // the files that the code names, for the sandbox's working directory
+	files map[string]string // the student's own Go files, as imported
+	// folders maps the folders of files to those of the submission.
+	folders map[string]string
+	data    map[string]string // the files that the code names, for the sandbox's working directory
 	// embedded has the files that go:embed directives name, and leftOut the Go files that are not compiled. Both are
 	// keyed by their paths in the submission.
 	embedded, leftOut map[string]string
@@ -42,18 +45,19 @@ type staged struct {
 
 var errNotCopied = errors.New("its files cannot be copied")
 
-// copy writes a candidate's tree into a new folder. The result's dir is set even if there is an error.
+// copy writes a candidate's tree into a new folder. The result's Package is set even if there is an error.
 func (ch *chooser) copy(c candidate) (*staged, error) {
 	if s := ch.copies[c.name()]; s != nil && s.key != "" {
 		return s, nil
 	}
 	top := filepath.Join(ch.dir, strconv.Itoa(len(ch.copies)))
-	s := &staged{top: top, dir: filepath.Join(top, filepath.FromSlash(c.folder)), data: map[string]string{}}
+	s := &staged{Package: c.Package, dir: filepath.Join(top, filepath.FromSlash(c.Folder)), data: map[string]string{}}
+	s.Files = os.DirFS(top)
 	ch.copies[c.name()] = s
 	files := map[string]string{}
 	s.embedded = map[string]string{}
 	for name, file := range c.files {
-		if path.Dir(name) == c.folder && slices.Contains(c.excluded, path.Base(name)) {
+		if path.Dir(name) == c.Folder && slices.Contains(c.excluded, path.Base(name)) {
 			continue
 		}
 		files[name] = string(file.Data)
@@ -70,9 +74,11 @@ func (ch *chooser) copy(c candidate) (*staged, error) {
 	if err != nil {
 		return s, fmt.Errorf("%w: %w", errNotCopied, err)
 	}
-	if s.files, err = builder.Files(s.dir); err != nil {
+	work, err := s.Import(submission.Module)
+	if err != nil {
 		return s, err
 	}
+	s.files, s.folders = work.Sources(), work.Folders
 	if err := s.addReferenced(c); err != nil {
 		return s, err
 	}
@@ -122,6 +128,14 @@ func (s *staged) blameFields(tests []*Test) {
 	}
 }
 
+// submittedPath returns the path in the submission of one of s.files. Any other name is taken relative to the package.
+func (s *staged) submittedPath(name string) string {
+	if folder, isImported := s.folders[path.Dir(name)]; isImported {
+		return path.Join(folder, path.Base(name))
+	}
+	return path.Join(s.Folder, name)
+}
+
 // lines returns the source lines that the failures point to, for Scorecard.Lines.
 func (s *staged) lines(tests []*Test) map[string]string {
 	found := map[string]string{}
@@ -130,8 +144,8 @@ func (s *staged) lines(tests []*Test) map[string]string {
 			if f.Code == nil {
 				continue
 			}
-			// The file name comes from untrusted code, so the lookup is confined to the submission's folder.
-			saved, _ := fs.ReadFile(os.DirFS(s.dir), strings.TrimPrefix(f.Code.File, importPath+"/"))
+			// The file name comes from untrusted code, so the lookup is confined to the submission.
+			saved, _ := fs.ReadFile(s.Files, s.submittedPath(strings.TrimPrefix(f.Code.File, importPath+"/")))
 			text, _ := input.Text(saved)
 			if lines := strings.Split(text, "\n"); text != "" && f.Code.Line > 0 && f.Code.Line <= len(lines) {
 				found[fmt.Sprintf("%s:%d", f.Code.File, f.Code.Line)] = strings.TrimSpace(lines[f.Code.Line-1])

@@ -1,6 +1,7 @@
 package grade
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path"
@@ -25,23 +26,14 @@ func (ch *chooser) unused(chosen candidate, s *staged, all []candidate) (names [
 	}
 	for name := range chosen.files {
 		base := path.Base(name)
-		_, own := s.files[base]
-		used[path.Join(chosen.prefix, name)] = own && path.Dir(name) == chosen.folder ||
-			base == "go.mod" || base == "go.sum"
-		// In s.files, a file of another package is keyed by a suffix of its submitted path.
-		for other := range s.files {
-			if strings.Contains(other, "/") && strings.HasSuffix("/"+name, "/"+other) {
-				used[path.Join(chosen.prefix, name)] = true
-			}
-		}
+		used[path.Join(chosen.prefix, name)] = base == "go.mod" || base == "go.sum"
 	}
-	for portable, name := range s.renamed {
-		if _, own := s.files[path.Base(portable)]; own {
-			used[path.Join(chosen.prefix, name)] = true
-		}
+	for name := range s.files {
+		name = s.submittedPath(name)
+		used[path.Join(chosen.prefix, cmp.Or(s.renamed[name], name))] = true
 	}
 	for name := range s.data {
-		used[path.Join(chosen.prefix, chosen.folder, name)] = true
+		used[path.Join(chosen.prefix, chosen.Folder, name)] = true
 	}
 	var first []string
 	for _, name := range collapse(ch.names, used) {

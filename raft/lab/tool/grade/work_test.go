@@ -45,7 +45,9 @@ func (rf *Raft) work() {
 // nativeRunner compiles the Raft in a folder. It returns a function that runs the course's steps of one test.
 func nativeRunner(t *testing.T, dir string) func(test string, seed uint64, storm string) suite.Result {
 	t.Helper()
-	p, err := builder.Copy(dir, importPath)
+	l, err := builder.Locate(dir)
+	must.Succeed(t, err)
+	p, err := builder.Copy(l, importPath)
 	must.Succeed(t, err)
 	t.Cleanup(func() { p.Close() })
 	program := filepath.Join(t.TempDir(), "program.exe")

@@ -34,11 +34,36 @@ var ErrArchive = errors.New("no Raft can be read from it")
 
 // Unpack returns the files in an archive that Unpacker.Walk accepts. An archive inside it becomes a folder.
 func Unpack(archive []byte) (fs.FS, error) {
+	files, _, err := Open(archive, "")
+	return files, err
+}
+
+// Open is like Unpack, and also returns the folder that inside names: by its path in the archive, as the grader prints
+// it, or by its path in the checkout of the archive's Raft.
+func Open(archive []byte, inside string) (files fs.FS, folder string, err error) {
 	x, err := extract(archive)
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
-	return txtar.FS(&txtar.Archive{Files: x.files})
+	if files, err = txtar.FS(&txtar.Archive{Files: x.files}); err != nil {
+		return nil, "", err
+	}
+	folder = path.Clean(strings.TrimPrefix(inside+"/", x.wrapper))
+	if inside == "" {
+		return files, ".", nil
+	}
+	if _, err := fs.Stat(files, folder); err == nil {
+		return files, folder, nil
+	}
+	raft, err := Find(files, ".")
+	if err != nil {
+		return nil, "", err
+	}
+	folder = path.Join(raft.Root, inside)
+	if _, err := fs.Stat(files, folder); err != nil {
+		return nil, "", fmt.Errorf("it has no folder %s", inside)
+	}
+	return files, folder, nil
 }
 
 // An extraction holds the files of an archive.

@@ -1,6 +1,7 @@
 package submission
 
 import (
+	"cmp"
 	"go/ast"
 	"io/fs"
 	"path"
@@ -23,10 +24,24 @@ var labPackages = map[string]string{
 
 // labPackage returns the lab's equivalent of one of the course's packages, or "" for any other import path.
 func labPackage(at string) string {
-	if strings.HasPrefix(at, "tabraft/") {
+	if isOfLab(at) {
 		return ""
 	}
 	return labPackages[path.Base(at)]
+}
+
+// isOfLab reports whether an import path names one of the lab's own packages.
+func isOfLab(at string) bool { return strings.HasPrefix(at, "tabraft/") }
+
+// CoursePath is the reverse of an import. For one of the lab's packages, it returns the folder of the equivalent in a
+// course's checkout. It returns other import paths as they are.
+func CoursePath(at string) string {
+	inside, ok := strings.CutPrefix(at, "tabraft/raft/lab/")
+	if !ok {
+		return at
+	}
+	inside = strings.TrimPrefix(inside, "service/")
+	return cmp.Or(map[string]string{"tester": "tester1", "kvtest": "kvtest1", "rpc": "kvsrv1/rpc"}[inside], inside)
 }
 
 // importsCourse reports whether the file imports the course's packages.

@@ -3,7 +3,10 @@
 //
 //	walk.go archive.go saved.go upload.go
 //	                                read archives, links and uploads
-//	find.go service.go course.go    find the Raft, the kind of a service, and the course year
+//	packages.go                     list the Rafts and services, each with its root and its Raft
+//	index.go resolve.go             read each folder once, and resolve import paths
+//	service.go course.go            recognize the kind of a service, and the course year
+//	find.go                         pick the package that a user means
 //	import.go page.go               separate the student's files from the course's, and rewrite their imports
 //	additions.go persister.go aliases.go
 //	                                keep what students have added to the course's files
@@ -19,4 +22,9 @@
 //	2021, 2022          src/raft   module 6.824
 //	2023, 2024          src/raft   module 6.5840
 //	2025, 2026          src/raft1  module 6.5840; Persister and ApplyMsg are in separate packages
+//
+// tabraft itself hands out two more layouts:
+//
+//	the lab's page            the Raft at the top, services in kvraft and shardkv1; no go.mod; imports "myraft"
+//	lab new -from SERVICE     the service at the top, its Raft in a subfolder; a go.mod
 package submission

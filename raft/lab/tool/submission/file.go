@@ -30,6 +30,8 @@ type file struct {
 	condition  constraint.Expr
 	conditions []*ast.Comment
 	needsCopy  bool // see Source
+
+	hasSyntaxError bool
 }
 
 // An edit replaces the text of a node.
@@ -121,7 +123,8 @@ func parse(name, text string) *file {
 	f := &file{name: name, text: []byte(text), fset: token.NewFileSet(),
 		names: map[string]bool{}, uses: map[string]bool{}}
 	// Even with syntax errors, ParseFile returns the parts that it could parse.
-	f.tree, _ = parser.ParseFile(f.fset, "", text, parser.ParseComments)
+	tree, err := parser.ParseFile(f.fset, "", text, parser.ParseComments)
+	f.tree, f.hasSyntaxError = tree, err != nil
 	for n := range ast.Preorder(f.tree) {
 		if id, ok := n.(*ast.Ident); ok {
 			f.names[id.Name] = true

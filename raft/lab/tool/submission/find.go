@@ -1,7 +1,6 @@
 package submission
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,8 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/tools/txtar"
-
 	"tabraft/raft/input"
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/tool/gofiles"
@@ -21,26 +18,100 @@ import (
 // ErrNoRaft means that no file has the function Make.
 var ErrNoRaft = errors.New("there is no package with a function Make, which starts a server of Raft")
 
-// maxFolders is the maximum number of folders that Rafts and Services read.
+// maxFolders is the maximum number of folders that Find reads.
 const maxFolders = 1000
 
-// Rafts returns the folders with the Rafts that could be meant: see Choose. If the top folder has a function Make, the
-// user has named it, so Rafts returns only that folder. program reports whether the top folder has Go files.
-func Rafts(files fs.FS) (found []string, program bool) {
-	top, _ := read(files, ".") // an error is reported later, when the Raft is opened
-	if slices.ContainsFunc(top, (*file).declaresMake) {
-		return []string{"."}, true
+// An AmbiguousError means that a person must say which Raft is meant.
+type AmbiguousError struct {
+	// Rafts has their folders.
+	Rafts []string
+}
+
+func (e *AmbiguousError) Error() string {
+	return fmt.Sprintf("it has %d Rafts, %s; in a command, add one of them to the archive's path, "+
+		"or else pack one of them alone", len(e.Rafts), strings.Join(e.Rafts, ", "))
+}
+
+// A Found is the package that a user means by naming a folder.
+type Found struct {
+	Package
+	// Named is that folder.
+	Named string
+}
+
+// Find returns the package that a user means by naming a folder: the Raft or the service in it, or else the only Raft
+// below it. If there is no Raft at all, it returns the folder itself, whose import then reports that.
+func Find(files fs.FS, named string) (Found, error) {
+	x := newIndex(files)
+	found := Found{x.packageAt(x.serviceAround(named)), named}
+	own, _ := read(files, named) // an error is reported later, when the package is imported
+	if found.Kind != "" || slices.ContainsFunc(own, (*file).declaresMake) {
+		return found, nil
 	}
-	all := folders(files, func(folder string) bool { return len(RaftFiles(files, folder)) > 0 })
+	rafts := chooseRafts(x.packagesBelow(named, maxFolders))
+	// A folder with Go files may be a Raft that lacks its Make, so a copy below it is not tested in its place. The top
+	// of an archive was not named by anybody.
+	if len(rafts) == 1 && (rafts[0].Folder == named || len(own) == 0 || named == ".") {
+		found.Package = rafts[0]
+		return found, nil
+	}
+	if len(rafts) == 0 && found.Root != named && !x.hasRaft(found.Root) { // perhaps another package of the checkout
+		rafts = chooseRafts(x.packagesBelow(found.Root, maxFolders))
+	}
+	if len(rafts) == 0 {
+		return found, nil
+	}
+	ambiguous := &AmbiguousError{}
+	for _, p := range rafts {
+		ambiguous.Rafts = append(ambiguous.Rafts, p.Folder)
+	}
+	slices.Sort(ambiguous.Rafts)
+	return found, ambiguous
+}
+
+// serviceAround returns the service whose tests cover a lock, a shard controller or a shard group. It returns any other
+// folder as it is.
+func (x *index) serviceAround(folder string) string {
+	kind := course.KVSrv1
+	if x.facts(folder).isShardPart {
+		kind = course.Shards
+	} else if x.kindOf(folder) != course.Lock {
+		return folder
+	}
+	for _, above := range []string{path.Dir(folder), path.Dir(path.Dir(folder))} {
+		if x.kindOf(above) == kind {
+			return above
+		}
+	}
+	return folder
+}
+
+// chooseRafts returns the Rafts among the packages that could be meant: see Choose.
+func chooseRafts(all []Package) []Package {
+	all = slices.DeleteFunc(all, func(p Package) bool { return p.Kind != "" })
 	// Of exact copies the first remains. That should be the course's folder, which services import.
-	if i := slices.IndexFunc(all, courseFolder.MatchString); i > 0 {
+	if i := slices.IndexFunc(all, func(p Package) bool { return courseFolder.MatchString(p.Folder) }); i > 0 {
 		all[0], all[i] = all[i], all[0]
 	}
-	found = Choose(all, func(folder string) Version {
-		return Version{Files: files, Folder: folder, IsSkeleton: IsSkeleton(files, folder)}
+	return Choose(all, func(p Package) Version { return Version{Package: p, IsSkeleton: p.IsStarter()} })
+}
+
+// PathTo returns the path from the named folder to one of the Others.
+func (f Found) PathTo(other Package) string { return relative(other.Folder, f.Named) }
+
+// Others returns the other parts of the student's work in the named folder: each service that the student has begun,
+// and the Raft below a named service. A package that a service has in its own folder belongs to that service.
+func (f Found) Others() []Package {
+	all := newIndex(f.Files).packagesBelow(f.Named, maxFolders)
+	return slices.DeleteFunc(slices.Clone(all), func(p Package) bool {
+		if p.Kind == "" {
+			return p.Folder != f.Raft
+		}
+		owns := func(service Package) bool {
+			return service.Kind != "" && service.Uses(p.Folder) && isInside(p.Folder, service.Folder)
+		}
+		return p.Folder == f.Folder || slices.ContainsFunc(all, owns) || owns(f.Package) || p.IsStarter()
 	})
-	slices.Sort(found)
-	return found, len(top) > 0
 }
 
 var courseFolder = regexp.MustCompile(`(^|/)src/raft1?$|^raft1?$`)
@@ -50,8 +121,12 @@ var makeLine = regexp.MustCompile(`(?m)^func Make\(`)
 
 // RaftFiles returns the names of the files in a folder that declare a Raft's Make. A file with a syntax error or a bad
 // encoding counts, so that its error is reported.
-func RaftFiles(files fs.FS, folder string) (names []string) {
+func RaftFiles(files fs.FS, folder string) []string {
 	saved, _ := readGoFiles(files, folder)
+	return raftFiles(saved, folder)
+}
+
+func raftFiles(saved map[string][]byte, folder string) (names []string) {
 	for _, name := range slices.Sorted(maps.Keys(saved)) {
 		text, err := input.Text(saved[name])
 		if err != nil {
@@ -70,8 +145,7 @@ func RaftFiles(files fs.FS, folder string) (names []string) {
 
 // A Version is one of the Rafts or services in a submission.
 type Version struct {
-	Files      fs.FS
-	Folder     string
+	Package
 	IsSkeleton bool
 	// Data identifies the other files that its code reads, if the caller has them.
 	Data string
@@ -105,109 +179,11 @@ func Choose[T any](all []T, describe func(T) Version) (left []T) {
 
 // code returns the student's own code with the packages that it imports, as one text, or "" if it cannot be read.
 func (v Version) code() string {
-	checkout, folder, err := checkoutOf(v.Files, v.Folder)
+	w, err := v.Import(Module)
 	if err != nil {
 		return ""
 	}
-	w, err := Import(checkout, folder, Module)
-	if err != nil {
-		return ""
-	}
-	maps.DeleteFunc(w.Files, func(name, _ string) bool { return gofiles.IsTest(name) })
-	return fmt.Sprintf("%q %q", w.Files, v.Data)
-}
-
-// Services returns the folders with a service of a kind.
-func Services(files fs.FS, kind course.Kind) (found []string) {
-	all := folders(files, func(folder string) bool { return ServiceIn(files, folder) == kind })
-	return slices.DeleteFunc(all, func(folder string) bool { // skip subpackages of a service
-		return folder != "." && slices.Contains(all, path.Dir(folder))
-	})
-}
-
-// folders returns the folders that satisfy wanted.
-func folders(files fs.FS, wanted func(folder string) bool) (found []string) {
-	n := 0
-	_ = fs.WalkDir(files, ".", func(name string, d fs.DirEntry, err error) error {
-		switch {
-		case err != nil || !d.IsDir():
-			return nil
-		case n == maxFolders:
-			return fs.SkipAll
-		case name != "." && strings.HasPrefix(d.Name(), "."):
-			return fs.SkipDir
-		}
-		n++
-		if wanted(name) {
-			found = append(found, name)
-		}
-		return nil
-	})
-	return found
-}
-
-// Open finds the Raft in an archive that Unpack accepts, which may hold a whole checkout. It returns the checkout's
-// files and the Raft's folder in them. If inside is not empty, it selects the package to open instead: by its path in
-// the archive, as the grader prints it, or by its path in the checkout.
-func Open(archive []byte, inside string) (files fs.FS, folder string, err error) {
-	x, err := extract(archive)
-	if err != nil {
-		return nil, "", err
-	}
-	return x.open(inside)
-}
-
-func (x *extraction) open(inside string) (files fs.FS, folder string, err error) {
-	if files, err = txtar.FS(&txtar.Archive{Files: x.files}); err != nil {
-		return nil, "", err
-	}
-	if named := path.Clean(strings.TrimPrefix(inside+"/", x.wrapper)); inside != "" {
-		if RaftBelow(files, named, Module) == "." { // the page's export, which has no go.mod to mark its root
-			return files, named, nil
-		}
-		if found, _ := read(files, named); len(found) > 0 {
-			return checkoutOf(files, named)
-		}
-	}
-	switch found, _ := Rafts(files); len(found) {
-	case 0:
-		return files, cmp.Or(inside, "."), nil
-	case 1:
-		files, folder, err = checkoutOf(files, found[0])
-		return files, cmp.Or(inside, folder), err
-	default:
-		return nil, "", fmt.Errorf("%w: it has %d Rafts, %s; in a command, add one of them to the archive's path, "+
-			"or else pack one of them alone", ErrArchive, len(found), strings.Join(found, ", "))
-	}
-}
-
-// checkoutOf returns the checkout around a package, and the package's folder in it.
-func checkoutOf(files fs.FS, at string) (checkout fs.FS, folder string, err error) {
-	root := Root(at, path.Dir, func(name string) bool {
-		_, err := fs.Stat(files, name)
-		return err == nil
-	})
-	checkout, err = fs.Sub(files, root)
-	if folder = strings.TrimPrefix(at, root+"/"); folder == root {
-		folder = "."
-	}
-	return checkout, folder, err
-}
-
-// Root returns the folder that a package's import paths are relative to: the module root or, in the years without
-// modules, the parent of the course's labrpc. If there is neither, it returns the package's own folder.
-func Root(folder string, parent func(string) string, exists func(string) bool) string {
-	for _, sign := range []string{"go.mod", "labrpc"} {
-		for at := folder; ; at = parent(at) {
-			if exists(path.Join(at, sign)) {
-				return at
-			}
-			if at == parent(at) {
-				break
-			}
-		}
-	}
-	return folder
+	return fmt.Sprintf("%q %q", w.Sources(), v.Data)
 }
 
 // declaresMake reports whether the file has the student's function Make.

@@ -15,7 +15,6 @@ import (
 	"golang.org/x/mod/modfile"
 
 	"tabraft/raft/input"
-	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/tool/gofiles"
 )
 
@@ -29,6 +28,10 @@ type Work struct {
 	// Files holds the package's files, by name. It also holds the files of the student's other packages that the
 	// package imports, by their paths in the checkout.
 	Files map[string]string
+	// Folders maps the folders of Files to those of the submission that they come from.
+	Folders map[string]string
+	// Services lists the folders of the services that were imported with a Raft.
+	Services []string
 	// Version is the build constraint that was inserted at the top of the files to keep their Go version, or empty.
 	Version string
 	// Omitted lists the files that were left out because they belong to the course.
@@ -37,6 +40,13 @@ type Work struct {
 	Advice []string
 	// Requires lists the requirements of the checkout's go.mod, if the package needs any of them.
 	Requires []*modfile.Require
+}
+
+// Sources returns the Work's files without its tests, which neither the page nor the grader runs.
+func (w *Work) Sources() map[string]string {
+	files := maps.Clone(w.Files)
+	maps.DeleteFunc(files, func(name, _ string) bool { return gofiles.IsTest(name) })
+	return files
 }
 
 // NeedsImport reports whether the package in a folder needs Import before it can be tested: it imports the course's
@@ -50,22 +60,34 @@ func NeedsImport(files fs.FS, folder string) bool {
 		})
 }
 
-// Import makes a Work from the Raft in a folder of a checkout of any year, or from a service and its Raft. module is
-// the path of the new module, and becomes the prefix of imports of the student's other packages.
+// Import makes a Work from a Raft, or from a service and its Raft. The package is at the top of the Work. module is the
+// path of the new module, and becomes the prefix of imports of the student's other packages. The given services are
+// added in folders that are named after their kinds, as in the lab's page.
 //
 // The files need not compile. The compiler will report their errors later.
-func Import(checkout fs.FS, folder, module string) (*Work, error) {
-	return newImporter(checkout, folder, module).run()
-}
-
-func newImporter(checkout fs.FS, folder, module string) *importer {
-	t := &importer{from: checkout, main: folder, folder: folder, module: module,
-		work: &Work{Files: map[string]string{}}, imported: map[string]bool{}}
-	if saved, err := fs.ReadFile(checkout, "go.mod"); err == nil {
-		text, _ := input.Text(saved)
-		t.mod, _ = modfile.ParseLax("go.mod", []byte(text), nil) // nil in case of an error, like a checkout without go.mod
+func (p Package) Import(module string, services ...Package) (*Work, error) {
+	for _, service := range services {
+		if isInside(p.Root, service.Root) { // a Raft without a checkout is its own root
+			p.Root = service.Root
+		}
 	}
-	return t
+	checkout, folder := p.Checkout()
+	t := &importer{
+		Resolver: NewResolver(checkout, folder), from: checkout, folder: folder, module: module,
+		work: &Work{Files: map[string]string{}, Folders: map[string]string{".": folder}}, services: map[string]string{},
+	}
+	for _, service := range services {
+		t.services[relative(service.Folder, p.Root)] = string(service.Kind)
+	}
+	work, err := t.run()
+	if err != nil {
+		return nil, err
+	}
+	work.Services = slices.Sorted(maps.Values(t.services))
+	for to, from := range work.Folders {
+		work.Folders[to] = path.Join(p.Root, from)
+	}
+	return work, nil
 }
 
 func (t *importer) run() (*Work, error) {
@@ -90,16 +112,15 @@ func (t *importer) run() (*Work, error) {
 	if err := errors.Join(t.add("", own), t.addExcluded("", excluded)); err != nil {
 		return nil, err
 	}
-	beside := map[course.Kind]string{course.KVSrv1: "lock", course.Shards: "shardgrp",
-		"": string(course.KVRaft)}[kindOf(own)]
-	if found := glob(t.from, path.Join(t.main, beside)); beside != "" &&
-		len(found) > 0 && ServiceIn(t.from, found[0]) != "" {
-		if err := t.importPackage(found[0]); err != nil {
-			return nil, err
+	services := slices.Sorted(maps.Keys(t.services))
+	folders := slices.Clone(services)
+	for _, service := range append(services, t.main) {
+		for _, part := range t.files.partsInside(service) {
+			folders = append(folders, path.Join(service, part))
 		}
 	}
-	if t.service != "" {
-		if err := t.importPackage(t.service); err != nil {
+	for _, folder := range folders {
+		if err := t.importPackage(folder); err != nil {
 			return nil, err
 		}
 	}
@@ -112,10 +133,13 @@ func (t *importer) run() (*Work, error) {
 // "../labrpc" work only in GOPATH mode, where go test uses the version of the installed Go.
 func (t *importer) languageOf(found []*file) string {
 	const oldest = "go1.21" // build constraints cannot select an older language version
-	if t.mod != nil && t.mod.Module != nil && t.mod.Go != nil {
-		inModule := func(at string) bool { return labPackage(at) != "" && strings.HasPrefix(at, t.mod.Module.Mod.Path+"/") }
+	if t.Mod != nil && t.Mod.Go != nil {
+		inModule := func(at string) bool {
+			_, inside := t.inModule(at)
+			return labPackage(at) != "" && inside
+		}
 		if slices.ContainsFunc(found, func(f *file) bool { return f.imports(inModule) }) {
-			if own := version.Lang("go" + t.mod.Go.Version); version.Compare(own, oldest) > 0 {
+			if own := version.Lang("go" + t.Mod.Go.Version); version.Compare(own, oldest) > 0 {
 				return own
 			}
 			return oldest
@@ -136,18 +160,15 @@ func (t *importer) languageOf(found []*file) string {
 
 // An importer holds the state of an Import.
 type importer struct {
+	*Resolver
 	from   fs.FS
-	main   string // the folder of the imported package
 	folder string // the folder against which relative imports are resolved
-	// service is the folder of a service that is imported with its Raft, or "". It becomes a top-level folder of the
-	// Work.
-	service string
-	module  string
-	mod     *modfile.File // the checkout's go.mod, or nil if it has none
+	// services maps the folders of the services that are imported with a Raft to their folders in the Work.
+	services map[string]string
+	module   string
 	// language is the Go version of a course's checkout. It is empty for files that are written for the lab.
 	language string
 	work     *Work
-	imported map[string]bool // the student's other packages, by folder
 }
 
 // separate returns the student's own files, and adds the course's files to Omitted.
@@ -204,10 +225,11 @@ const suitePackage = "tabraft/raft/lab/suite"
 func (t *importer) mapImports(f *file) error {
 	for _, i := range f.tree.Imports {
 		at := pathOf(i)
-		if strings.HasPrefix(at, "tabraft/") {
+		if isOfLab(at) {
 			continue
 		}
-		folder, ok := t.find(at)
+		folder := t.Resolve(at, t.folder)
+		ok := folder != ""
 		if to := labPackage(at); to != "" && !(ok && addsToAPI(t.from, folder)) {
 			f.replace(i.Path, strconv.Quote(to))
 			continue
@@ -230,47 +252,17 @@ func (t *importer) mapImports(f *file) error {
 	return nil
 }
 
-// find looks for an imported package in the checkout. The import path may begin with the module's path, or be relative
-// to a GOPATH, to the top of an archive, or to the importing package.
-func (t *importer) find(at string) (folder string, ok bool) {
-	switch {
-	case strings.HasPrefix(at, "./"), strings.HasPrefix(at, "../"):
-		folder = path.Join(t.folder, at)
-	case at == t.root():
-		folder = "."
-	case t.mod != nil && t.mod.Module != nil:
-		if folder, ok = strings.CutPrefix(at, t.mod.Module.Mod.Path+"/"); !ok {
-			return "", false
-		}
-	default:
-		folder = strings.TrimPrefix(at, Module+"/")
-	}
-	if !fs.ValidPath(folder) || folder == t.folder {
-		return "", false
-	}
-	found, err := fs.Glob(t.from, folder+"/*.go")
-	return folder, err == nil && len(found) > 0
-}
-
-// root returns the import path of the checkout's top folder. A service in a subfolder uses this path to import its
-// Raft.
-func (t *importer) root() string {
-	if t.mod != nil && t.mod.Module != nil {
-		return t.mod.Module.Mod.Path
-	}
-	return Module
-}
-
 // destination returns the folder in the Work for a folder of the checkout. The top of the Work is reserved for the
 // imported package, so a package from the top of the checkout moves to a subfolder.
 func (t *importer) destination(folder string) string {
-	if folder == "." && t.service == "." { // a module of `lab new -from` has the service at its top
-		return string(ServiceIn(t.from, "."))
-	} else if folder == "." {
-		return "raft"
+	for _, service := range slices.Sorted(maps.Keys(t.services)) {
+		// A module of `lab new -from` has the service at its top, and all other packages where they were.
+		if folder == service || service != "." && isInside(folder, service) {
+			return path.Join(t.services[service], relative(folder, service))
+		}
 	}
-	if inside, ok := strings.CutPrefix(folder+"/", t.service+"/"); ok && t.service != "" {
-		return path.Join(path.Base(t.service), inside)
+	if folder == "." {
+		return "raft"
 	}
 	return folder
 }
@@ -307,10 +299,10 @@ func (t *importer) addExcluded(folder string, excluded []*file) error {
 }
 
 func (t *importer) importPackage(folder string) error {
-	if t.imported[folder] {
+	if t.work.Folders[t.destination(folder)] == folder {
 		return nil
 	}
-	t.imported[folder] = true
+	t.work.Folders[t.destination(folder)] = folder
 	from := *t
 	from.folder = folder
 	found, excluded, err := readWithExcluded(t.from, folder)
@@ -332,13 +324,11 @@ func (t *importer) importPackage(folder string) error {
 
 // require records that the package needs a module from outside the checkout.
 func (t *importer) require(at string) {
-	if t.mod != nil && slices.ContainsFunc(t.mod.Require, func(r *modfile.Require) bool {
-		return at == r.Mod.Path || strings.HasPrefix(at, r.Mod.Path+"/")
-	}) {
-		t.work.Requires = t.mod.Require
+	if t.requires(at) {
+		t.work.Requires = t.Mod.Require
 		return
 	}
-	if first, _, _ := strings.Cut(at, "/"); first == "6.824" || first == "6.5840" || first == ".." || first == "." {
+	if !isRemote(at) {
 		t.advise("It imports %q, which is not here: "+
 			"name the Raft's folder in your checkout, where its other packages are.", at)
 		return

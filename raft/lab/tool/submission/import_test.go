@@ -71,7 +71,7 @@ not Go
 `
 
 func TestImportAdvisesManualChanges(t *testing.T) {
-	w, err := Import(unpack(t, checkout), "raft", "myraft")
+	w, err := importAt(unpack(t, checkout), "raft", "myraft")
 	must.Succeed(t, err)
 	raft := w.Files["raft.go"]
 	for _, want := range []string{`"tabraft/raft/lab/labrpc"`, "len(persister.ReadRaftState()) + len(persister.Copy().ReadSnapshot())", "persister.SaveRaftState(nil)\n", "persister.SaveSnapshot(append(persister.ReadSnapshot(), randstring(size)...))\n", "//go:build go1.22\n\npackage raft"} {
@@ -117,7 +117,7 @@ func TestImportKeepsLabImports(t *testing.T) {
 	if NeedsImport(files, ".") {
 		t.Error("it is taken for a checkout")
 	}
-	w, err := Import(files, ".", "myraft")
+	w, err := importAt(files, ".", "myraft")
 	if err != nil || w.Package != "mine" || w.Files["raft.go"] != raft || w.Files["persister.go"] != persister ||
 		len(w.Files) != 2 || len(w.Omitted)+len(w.Advice) > 0 {
 		t.Errorf("%+v, %v", w, err)
@@ -136,7 +136,7 @@ func TestImportKeepsConstraints(t *testing.T) {
 	for name, text := range aside {
 		archive += "-- " + name + " --\n" + text
 	}
-	w, err := Import(unpack(t, archive), ".", "myraft")
+	w, err := importAt(unpack(t, archive), ".", "myraft")
 	if err != nil || w.Package != "raft" || len(w.Omitted)+len(w.Advice) > 0 {
 		t.Fatalf("%+v, %v", w, err)
 	}
@@ -171,7 +171,7 @@ func TestLanguageFollowsTheCourse(t *testing.T) {
 		in2020 + "-- go.mod --\nmodule 6.824\n\ngo 1.15\n":             "go1.21",
 		in2020 + "-- go.mod --\nmodule example.org/marks\n\ngo 1.26\n": "go1.21",
 	} {
-		if w, err := Import(unpack(t, archive), "raft", "myraft"); err != nil || w.Version != "//go:build "+want {
+		if w, err := importAt(unpack(t, archive), "raft", "myraft"); err != nil || w.Version != "//go:build "+want {
 			t.Errorf("%+v, %v, want %s:\n%s", w, err, want, archive)
 		}
 	}
@@ -181,7 +181,7 @@ func TestGOPATHCheckoutGetsTheInstalledLanguage(t *testing.T) {
 	for _, labrpc := range []string{"labrpc", "../labrpc"} {
 		files := unpack(t,
 			"-- raft/raft.go --\npackage raft\n\nimport \""+labrpc+"\"\n\nfunc Make([]*labrpc.ClientEnd) {}\n")
-		if w, err := Import(files, "raft", "myraft"); err != nil || w.Version != "" {
+		if w, err := importAt(files, "raft", "myraft"); err != nil || w.Version != "" {
 			t.Errorf("%s: %+v, %v", labrpc, w, err)
 		}
 	}
@@ -189,7 +189,7 @@ func TestGOPATHCheckoutGetsTheInstalledLanguage(t *testing.T) {
 
 func TestImportOfPackageMain(t *testing.T) {
 	files := unpack(t, "-- raft.go --\npackage main\n\nimport \"tabraft/raft/lab/labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd) {}\n\nfunc main() {}\n")
-	w, err := Import(files, ".", "myraft")
+	w, err := importAt(files, ".", "myraft")
 	if err != nil || !NeedsImport(files, ".") || w.Package != "raft" ||
 		!strings.HasPrefix(w.Files["raft.go"], "package raft\n") ||
 		!strings.Contains(strings.Join(w.Advice, ""), "package main") {
@@ -199,11 +199,11 @@ func TestImportOfPackageMain(t *testing.T) {
 
 func TestImportOfFilesThatDoNotParse(t *testing.T) {
 	const raft = "package raft\n\nimport \"labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd) {\n}\n\nfunc broken( {\n"
-	w, err := Import(unpack(t, "-- raft.go --\n"+raft+"-- empty.go --\n"), ".", "myraft")
+	w, err := importAt(unpack(t, "-- raft.go --\n"+raft+"-- empty.go --\n"), ".", "myraft")
 	if err != nil || !strings.Contains(w.Files["raft.go"], "func broken( {") {
 		t.Errorf("%+v, %v", w, err)
 	}
-	if _, err := Import(unpack(t, "-- main.go --\npackage main\n\nimport \"labrpc\"\n"), ".", "myraft"); !errors.Is(err,
+	if _, err := importAt(unpack(t, "-- main.go --\npackage main\n\nimport \"labrpc\"\n"), ".", "myraft"); !errors.Is(err,
 		ErrNoRaft) {
 		t.Error(err)
 	}
@@ -223,9 +223,23 @@ func FuzzImport(f *testing.F) {
 	f.Add("-- raft/raft.go --\npackage raft\nimport \"../x\"\nfunc Make(")
 	f.Fuzz(func(t *testing.T, archive string) {
 		if files, err := Unpack([]byte(archive)); err == nil {
-			Import(files, "raft", "myraft")
+			importAt(files, "raft", "myraft")
 		}
 	})
+}
+
+func importAt(files fs.FS, folder, module string) (*Work, error) {
+	return At(files, folder).Import(module)
+}
+
+// partsIn returns the parts of the service at the top of an imported module.
+func partsIn(w *Work, module string) []Part {
+	files := fstest.MapFS{"go.mod": {Data: []byte("module " + module)}}
+	for name, text := range w.Files {
+		files[name] = &fstest.MapFile{Data: []byte(text)}
+	}
+	parts, _ := PartsOf(files, ".")
+	return parts
 }
 
 // A service in a subfolder of the Raft, as in the lab's page, is imported with the Raft. If the service itself is
@@ -250,9 +264,9 @@ func StartKVServer(me int) { raft.Make() }
 		".":      {"raft.go": "package raft", "kvraft/server.go": `raft "mine"`},
 		"kvraft": {"raft/raft.go": "package raft", "server.go": `raft "mine/raft"`},
 	} {
-		files, inside, err := Open([]byte(export), folder)
+		found, err := Find(saved, folder)
 		must.Succeed(t, err)
-		w, err := Import(files, inside, "mine")
+		w, err := found.ImportForEditor("mine")
 		must.Succeed(t, err)
 		for name, text := range want {
 			if len(w.Files) != len(want) || !strings.Contains(w.Files[name], text) {
@@ -260,7 +274,7 @@ func StartKVServer(me int) { raft.Make() }
 			}
 		}
 	}
-	if below := RaftBelow(saved, "kvraft", Module); below != "." {
+	if below := At(saved, "kvraft").Raft; below != "." {
 		t.Errorf("the Raft below the service is in %q", below)
 	}
 }
@@ -269,7 +283,7 @@ func StartKVServer(me int) { raft.Make() }
 func TestPartsOfShards(t *testing.T) {
 	const at = "raft/lab/service/"
 	module := os.DirFS("../../../..")
-	parts := PartsOf(module, at+"shardkv1", "tabraft/"+at+"shardkv1")
+	parts, _ := PartsOf(module, at+"shardkv1")
 	want := map[string]string{
 		"shardctrler": "tabraft/" + at + "shardkv1/shardctrler",
 		"shardgrp":    "tabraft/" + at + "shardkv1/shardgrp",
@@ -319,14 +333,10 @@ func StartServer(servers []*labrpc.ClientEnd, me int, persister *raft.Persister,
 		if year := YearOf(files, "src/shardkv"); year != want {
 			t.Errorf("it is of %d, want %d:\n%s", year, want, archive)
 		}
-		w, err := Import(files, "src/shardkv", "mine")
+		w, err := importAt(files, "src/shardkv", "mine")
 		must.Succeed(t, err)
-		module := fstest.MapFS{}
-		for name, text := range w.Files {
-			module[name] = &fstest.MapFile{Data: []byte(text)}
-		}
-		parts := PartsOf(module, ".", "mine")
-		if len(parts) != 2 || parts[0].Kind != course.ShardCtrler || !strings.HasPrefix(parts[0].Import, "mine/src/shard") ||
+		parts := partsIn(w, "mine")
+		if len(parts) != 2 || parts[0].Kind != course.ShardCtrler || !strings.HasPrefix(parts[0].Import, "mine/shard") ||
 			parts[1].Kind != course.ShardKV || parts[1].Import != "mine" {
 			t.Errorf("%+v", parts)
 		}
@@ -335,7 +345,7 @@ func StartServer(servers []*labrpc.ClientEnd, me int, persister *raft.Persister,
 
 // Until a student implements the shard groups, only the tests import their package.
 func TestShardGroupPackageIsFoundWithoutImports(t *testing.T) {
-	w, err := Import(unpack(t, `
+	w, err := importAt(unpack(t, `
 -- go.mod --
 module 6.5840
 -- shardkv1/client.go --
@@ -362,11 +372,7 @@ package kvsrv
 func StartKVServer() {}
 `), "shardkv1", "mine")
 	must.Succeed(t, err)
-	files := fstest.MapFS{}
-	for name, text := range w.Files {
-		files[name] = &fstest.MapFile{Data: []byte(text)}
-	}
-	parts := PartsOf(files, ".", "mine")
+	parts := partsIn(w, "mine")
 	if len(parts) != 1 || parts[0].Below["shardgrp"] != "mine/shardkv1/shardgrp" ||
 		parts[0].Below["kvsrv1"] != "mine/kvsrv1" {
 		t.Errorf("%+v in %v", parts, slices.Sorted(maps.Keys(w.Files)))
@@ -380,7 +386,8 @@ func TestServicesInACheckout(t *testing.T) {
 		course.Shards: "shardkv1", course.ShardKV: "shardkv", course.ShardCtrler: "shardctrler", course.KVRaft1: "kvraft1",
 		course.KVSrv: "kvsrv", course.KVSrv1: "kvsrv1",
 	} {
-		if found := Services(files, kind); !slices.Equal(found, []string{want}) {
+		found := slices.DeleteFunc(Packages(files), func(p Package) bool { return p.Kind != kind })
+		if len(found) != 1 || found[0].Folder != want {
 			t.Errorf("%s is in %v", kind, found)
 		}
 	}
@@ -389,7 +396,7 @@ func TestServicesInACheckout(t *testing.T) {
 // If a student has added a method to ApplyMsg, Import keeps the student's type, because a method cannot be declared on
 // an alias for the lab's type.
 func TestMethodOfApplyMsg(t *testing.T) {
-	w, err := Import(unpack(t, `
+	w, err := importAt(unpack(t, `
 -- go.mod --
 module 6.5840
 -- raft1/raft.go --
@@ -425,7 +432,7 @@ func TestSkeletonsUtilIsSupplied(t *testing.T) {
 		`DPrintf("x")`: "func DPrintf(", "if Debug {}": "Debug = false", "if Debug > 0 {}": "Debug = 0",
 		"pause()": "func pause(", "}\nfunc DPrintf() { DPrintf()": "",
 	} {
-		w, err := Import(unpack(t, "package raft\n\nfunc Make() {\n"+code+"\n}\n"), ".", Module)
+		w, err := importAt(unpack(t, "package raft\n\nfunc Make() {\n"+code+"\n}\n"), ".", Module)
 		must.Succeed(t, err)
 		if got := w.Files[UtilFile]; !strings.Contains(got, want) || (got == "") != (want == "") {
 			t.Errorf("%s: %q", code, got)

@@ -1,53 +1,98 @@
 package submission
 
 import (
-	"cmp"
-	"io/fs"
+	"errors"
+	"fmt"
+	"maps"
 	"path"
 	"slices"
 
 	"tabraft/raft/lab/harness/course"
 )
 
-// ImportForPage is like Import, but uses the layout of the lab's page: the Raft at the top, and its service in the
-// folder kvraft, kvraft1 or shardkv1. folder may be that of the Raft or of the service. A service that is still the
-// course's skeleton is omitted.
-func ImportForPage(checkout fs.FS, folder string) (*Work, error) {
-	t := newImporter(checkout, folder, Module)
-	if raft := t.raftBelow(folder); raft != "" {
-		t.service, t.main, t.folder = folder, raft, raft
-		return t.run()
+// page.go: imports a Raft together with its services. The lab's page has the Raft at the top, and each service in a
+// folder that is named after its kind.
+
+// pageKinds lists the services for which the page has tests.
+var pageKinds = []course.Kind{course.KVRaft, course.KVRaft1, course.Shards}
+
+// OpensInPage reports whether the lab's page can test the package.
+func (p Package) OpensInPage() bool { return p.Kind == "" || slices.Contains(pageKinds, p.Kind) }
+
+// ImportForPage imports the package in the page's layout, with only the packages that it needs.
+func (p Package) ImportForPage() (*Work, error) { return p.importOnRaft(nil) }
+
+// importOnRaft imports the package's Raft with the given services on it, and the package itself if it is a service.
+func (p Package) importOnRaft(services []Package) (*Work, error) {
+	switch {
+	case p.Kind == "":
+		return p.Import(Module, services...)
+	case !p.OpensInPage():
+		return nil, errors.New("it is a service for which the page has no tests: use tabraft lab run")
+	case p.Raft == "":
+		return nil, errors.New("the Raft that this service imports is not among its files")
 	}
-	for _, kind := range []course.Kind{course.Shards, course.KVRaft1, course.KVRaft} {
-		at := path.Join(path.Dir(folder), string(kind))
-		server := at
-		if kind == course.Shards {
-			server = path.Join(at, "shardgrp")
-		}
-		if t.service == "" && t.raftBelow(at) == folder && implemented(checkout, server) {
-			t.service = at
-		}
-	}
-	return t.run()
+	return Package{Files: p.Files, Folder: p.Raft, Root: p.Root}.Import(Module, append(services, p)...)
 }
 
-// raftBelow returns the folder of the Raft that a replicated service imports, or "".
-func (t *importer) raftBelow(service string) string {
-	kinds := []course.Kind{course.KVRaft, course.KVRaft1, course.Shards}
-	if !slices.Contains(kinds, ServiceIn(t.from, service)) {
-		return ""
+// ImportForPage imports all of the student's work that the page can test. If the user has named a Raft, that includes
+// the services beside it. The Work's Advice names the parts that are left out.
+func (f Found) ImportForPage() (*Work, error) {
+	others := f.Others()
+	if f.Kind == "" && f.Named == f.Folder && f.Root != f.Folder {
+		x := newIndex(f.Files)
+		for _, folder := range append(x.subfolders(path.Dir(f.Folder)), path.Dir(f.Folder)) {
+			others = append(others, slices.DeleteFunc(x.packagesIn(folder), func(p Package) bool {
+				return p.Raft != f.Folder || p.IsStarter()
+			})...)
+		}
 	}
-	resolve := func(importPath, folder string) (string, bool) {
-		from := *t
-		from.folder = folder // resolve relative imports against the importing folder
-		return from.find(importPath)
+	w, err := f.importOnRaft(f.servicesAmong(others))
+	if err == nil {
+		f.adviseOfOmitted(w, others)
 	}
-	return cmp.Or(searchImports(t.from, service, resolve, hasMake(t.from)),
-		searchImports(t.from, path.Join(service, "rsm"), resolve, hasMake(t.from)))
+	return w, err
 }
 
-// implemented reports whether a service has a nonempty RPC handler, which the course's skeleton does not.
-func implemented(files fs.FS, folder string) bool {
-	found, _ := read(files, folder)
-	return slices.ContainsFunc(found, func(f *file) bool { return !f.isTest() && f.hasHandler() })
+// ImportForEditor is like Import, but also takes the services that a Raft has in its own folder, as the page's files
+// do. The Work's Advice names the parts that are left out.
+func (f Found) ImportForEditor(module string) (*Work, error) {
+	others := f.Others()
+	var services []Package
+	if f.Kind == "" {
+		isOutside := func(p Package) bool { return !isInside(p.Folder, f.Folder) }
+		services = f.servicesAmong(slices.DeleteFunc(slices.Clone(others), isOutside))
+	}
+	w, err := f.Import(module, services...)
+	if err == nil {
+		f.adviseOfOmitted(w, others)
+	}
+	return w, err
+}
+
+// servicesAmong returns the services on the package's Raft that fit into the page's layout, which has one of each kind.
+func (f Found) servicesAmong(others []Package) []Package {
+	raft := f.Raft
+	if f.Kind == "" {
+		raft = f.Folder
+	}
+	byKind := map[course.Kind]Package{}
+	for _, p := range others {
+		_, isTaken := byKind[p.Kind]
+		hasCourseName := path.Base(p.Folder) == string(p.Kind)
+		if p.Raft == raft && p.Kind != f.Kind && p.OpensInPage() && (!isTaken || hasCourseName) {
+			byKind[p.Kind] = p
+		}
+	}
+	return slices.Collect(maps.Values(byKind))
+}
+
+// adviseOfOmitted adds a note for each of the packages that the Work does not have.
+func (f Found) adviseOfOmitted(w *Work, others []Package) {
+	for _, p := range others {
+		if !slices.Contains(slices.Collect(maps.Values(w.Folders)), p.Folder) {
+			w.Advice = append(w.Advice, fmt.Sprintf("The service in %s was not imported. Give that folder to "+
+				"tabraft lab run or to tabraft lab new -from.", f.PathTo(p)))
+		}
+	}
 }

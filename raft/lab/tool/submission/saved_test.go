@@ -102,11 +102,22 @@ func TestUnpackSupportedFormats(t *testing.T) {
 	}
 }
 
+// openRaft returns the checkout of an archive's Raft, and the Raft's folder in it.
+func openRaft(archive []byte) (checkout fs.FS, folder string, err error) {
+	files, err := Unpack(archive)
+	if err != nil {
+		return nil, "", err
+	}
+	found, err := Find(files, ".")
+	checkout, folder = found.Checkout()
+	return checkout, folder, err
+}
+
 // On Windows, a .zip can have file names in a legacy code page.
 func TestUnpackNamesOfOtherEncodings(t *testing.T) {
 	const german, chinese = "\x9abung/raft.go", "\xca\xb5\xd1\xe9/raft.go"
 	for _, name := range []string{german, chinese} {
-		files, folder, err := Open(zipped(name, "package raft\n\nimport _ \"6.5840/labrpc\"\n\nfunc Make() {}\n"), "")
+		files, folder, err := openRaft(zipped(name, "package raft\n\nimport _ \"6.5840/labrpc\"\n\nfunc Make() {}\n"))
 		if err != nil {
 			t.Fatalf("%q: %v", name, err)
 		}
@@ -224,7 +235,7 @@ func TestOpenFindsTheRaftOfACheckout(t *testing.T) {
 		"-- notes.txt --\n": ".: notes.txt",
 		"-- a/raft.go --\n" + raft + "-- b/raft.go --\n" + raft + "//": "pack one of them alone",
 	} {
-		files, folder, err := Open([]byte(archive), "")
+		files, folder, err := openRaft([]byte(archive))
 		got := fmt.Sprint(err)
 		if err == nil {
 			got = folder + ":"

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"maps"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -51,15 +52,45 @@ func ServiceIn(files fs.FS, folder string) course.Kind {
 	return kindOf(found)
 }
 
-func kindOf(found []*file) course.Kind {
-	has := map[string]*ast.FuncType{}
-	for _, f := range found {
-		for _, d := range f.tree.Decls {
-			if fn, ok := d.(*ast.FuncDecl); ok && fn.Recv == nil && !f.isTest() {
-				has[fn.Name.Name] = fn.Type
+// entryPointsOf returns the signatures of the entryPoints that a package declares, by name.
+func entryPointsOf(found []*file) map[string]*ast.FuncType {
+	signatures := map[string]*ast.FuncType{}
+	for _, f := range slices.DeleteFunc(slices.Clone(found), (*file).isTest) {
+		for _, d := range f.recoveredDeclarations() {
+			if fn, ok := d.(*ast.FuncDecl); ok && fn.Recv == nil && slices.Contains(entryPoints, fn.Name.Name) {
+				signatures[fn.Name.Name] = fn.Type
 			}
 		}
 	}
+	return signatures
+}
+
+// entryPointLine matches the declaration of an entry point, up to its body.
+var entryPointLine = regexp.MustCompile(`(?m)^func (` + strings.Join(entryPoints, "|") + `)\([^{]*(\{\}[^{]*)*`)
+
+// recoveredDeclarations returns the file's declarations. After a syntax error such as a missing brace, the parser skips
+// the rest of the file, so the entry points are parsed again on their own.
+func (f *file) recoveredDeclarations() []ast.Decl {
+	if !f.hasSyntaxError {
+		return f.tree.Decls
+	}
+	signatures := "package p\n" + strings.Join(entryPointLine.FindAllString(string(f.text), len(entryPoints)), "\n")
+	return slices.Concat(f.tree.Decls, parse(f.name, signatures).tree.Decls)
+}
+
+// PackageName returns the name of the package with a Raft's or a service's entry point in a folder, or "".
+func PackageName(files fs.FS, folder string) string {
+	found, _ := read(files, folder)
+	for _, f := range found {
+		if len(entryPointsOf([]*file{f})) > 0 {
+			return f.tree.Name.Name
+		}
+	}
+	return ""
+}
+
+func kindOf(found []*file) course.Kind {
+	has := entryPointsOf(found)
 	start, shards := has["StartKVServer"], has["StartServer"]
 	switch {
 	case takes(shards, "ClientEnd") && shards.Params.NumFields() > 3: // a shard server also takes a group ID and more
@@ -101,51 +132,33 @@ func takes(fn *ast.FuncType, name string) bool {
 	})
 }
 
-// PartsOf returns the parts of the service in a folder of a module, in the order of the course, or nil for a Raft. The
-// parameter at is the folder's import path.
-func PartsOf(module fs.FS, folder, at string) []Part {
-	kind := ServiceIn(module, folder)
-	parts := []Part{{Kind: kind, Import: at}}
-	switch kind {
-	case "":
-		return nil
-	case course.KVRaft1, course.ShardKV:
-		first := map[course.Kind]course.Kind{course.KVRaft1: course.RSM, course.ShardKV: course.ShardCtrler}[kind]
-		root := strings.TrimSuffix(at, "/"+folder)
-		isFirst := func(to string) bool { return ServiceIn(module, to) == first }
-		if to := searchModuleImports(module, folder, root, isFirst); to != "" {
-			return []Part{{Kind: first, Import: root + "/" + to}, parts[0]}
+// PartsOf returns the parts of the service in a folder of a module, in the order of the course, and the folder of the
+// Raft that they import. For a Raft, both results are empty.
+func PartsOf(module fs.FS, folder string) (parts []Part, raft string) {
+	r := NewResolver(module, folder)
+	x, kind := r.files, r.files.kindOf(folder)
+	if kind == "" || r.Mod == nil {
+		return nil, ""
+	}
+	imported := r.dependencies()
+	pathOf := func(folder string) string { return path.Join(r.Mod.Module.Mod.Path, folder) }
+	for _, partKind := range kind.Parts() {
+		at := folder
+		if partKind != kind {
+			at = firstFolder(imported, func(folder string) bool { return x.kindOf(folder) == partKind })
 		}
-	case course.Shards:
-		parts[0].Below = map[string]string{}
-		root := strings.TrimSuffix(at, "/"+folder)
-		for _, name := range shardPackages {
-			found := searchModuleImports(module, folder, root, func(to string) bool { return path.Base(to) == name })
-			if inside := subfolders(module, folder, name); found == "" && len(inside) > 0 {
-				found = inside[0] // the skeleton does not import its package shardgrp
-			}
-			parts[0].Below[name] = root + "/" + found
-		}
-	case course.KVSrv1:
-		for _, lock := range subfolders(module, folder, "lock") {
-			if ServiceIn(module, lock) == course.Lock {
-				rest := strings.TrimPrefix("/"+lock, strings.TrimPrefix("/"+folder, "/."))
-				return append(parts, Part{Kind: course.Lock, Import: at + rest})
-			}
+		if at != "" {
+			parts = append(parts, Part{Kind: partKind, Import: pathOf(at)})
 		}
 	}
-	return parts
-}
-
-// subfolders returns the folders with the given name inside a service's folder. In a module made by `lab new -from`,
-// they are one level deeper, inside a folder named after the service.
-func subfolders(module fs.FS, folder, name string) []string {
-	return append(glob(module, path.Join(folder, name)), glob(module, path.Join(folder, "*", name))...)
-}
-
-func glob(files fs.FS, pattern string) []string {
-	found, _ := fs.Glob(files, pattern) // the pattern is valid
-	return found
+	if kind == course.Shards {
+		parts[0].Below = map[string]string{}
+		for _, name := range shardPackages {
+			at := firstFolder(imported, func(folder string) bool { return path.Base(folder) == name })
+			parts[0].Below[name] = pathOf(cmp.Or(at, name))
+		}
+	}
+	return parts, firstFolder(imported, x.hasRaft)
 }
 
 // Program returns the Go source of a kvsuite.Lab for the parts of a service, and the imports that it needs.
@@ -180,57 +193,6 @@ func Program(parts []Part, year course.Year) (imports, value string) {
 	return paths.String(), "kvsuite.Lab{\n" + services.String() + "}"
 }
 
-// RaftBelow returns the folder of the Raft that the packages of a service import, or "". module is the
-// path of the module.
-func RaftBelow(files fs.FS, folder, module string) string {
-	return searchModuleImports(files, folder, module, hasMake(files))
-}
-
-// hasMake returns a function that reports whether a folder has a function Make.
-func hasMake(files fs.FS) func(folder string) bool {
-	return func(folder string) bool {
-		inside, _ := read(files, folder)
-		return slices.ContainsFunc(inside, (*file).declaresMake)
-	}
-}
-
-// searchModuleImports is like searchImports, for the packages of a module with the given path.
-func searchModuleImports(files fs.FS, folder, module string, wanted func(folder string) bool) string {
-	return searchImports(files, folder, func(importPath, _ string) (string, bool) {
-		inside, ok := strings.CutPrefix(importPath+"/", module+"/")
-		return path.Clean(inside), ok
-	}, wanted)
-}
-
-// searchImports searches the direct and indirect imports of a package, and returns the first folder that satisfies
-// wanted, or "". resolve returns the folder of an import path, as seen from the importing folder.
-func searchImports(files fs.FS, folder string, resolve func(importPath, from string) (string, bool),
-	wanted func(folder string) bool,
-) string {
-	seen := map[string]bool{}
-	var search func(folder string) string
-	search = func(folder string) string {
-		if seen[folder] {
-			return ""
-		}
-		seen[folder] = true
-		found, _ := read(files, folder)
-		for _, f := range slices.DeleteFunc(found, (*file).isTest) {
-			for _, i := range f.tree.Imports {
-				if to, ok := resolve(pathOf(i), folder); ok && wanted(to) {
-					return to
-				} else if ok {
-					if further := search(to); further != "" {
-						return further
-					}
-				}
-			}
-		}
-		return ""
-	}
-	return search(folder)
-}
-
 // yearOfService returns the year of the course's lab for which a service was written.
 func yearOfService(kind course.Kind, found []*file) (year course.Year) {
 	tests := map[string]bool{}
@@ -252,15 +214,15 @@ func yearOfService(kind course.Kind, found []*file) (year course.Year) {
 	return cmp.Or(max(year, yearOfTests(kind, tests)), course.Newest(false))
 }
 
-// groupFile is the generated file that declares Gid. The services of 2026 use Gid, and the course declares it in its
+// GroupFile is the generated file that declares Gid. The services of 2026 use Gid, and the course declares it in its
 // tester, which Import omits.
-const groupFile = "group.go"
+const GroupFile = "group.go"
 
-// addGid adds groupFile if the student's files need it.
+// addGid adds GroupFile if the student's files need it.
 func (t *importer) addGid(folder string, own []*file) {
 	used := slices.ContainsFunc(own, func(f *file) bool { return f.uses["Gid"] && !f.isTest() })
 	if used && !slices.ContainsFunc(own, func(f *file) bool { return f.declares("Gid") }) {
-		t.work.Files[path.Join(folder, groupFile)] = fmt.Sprintf(
+		t.work.Files[path.Join(folder, GroupFile)] = fmt.Sprintf(
 			"package %s\n\nimport %q\n\n// Gid is the number of the only group of servers.\nconst Gid = tester.GRP0\n",
 			t.packageOf(folder, own), "tabraft/raft/lab/tester")
 	}

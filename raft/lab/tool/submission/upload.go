@@ -46,7 +46,7 @@ func ReadUpload(files []txtar.File) (*Bundle, error) {
 		return nil, err
 	}
 	if NeedsImport(folder, ".") {
-		if err := b.addImported(folder, "."); !errors.Is(err, ErrNoRaft) {
+		if err := b.addImported(folder); !errors.Is(err, ErrNoRaft) {
 			return b, err
 		}
 	}
@@ -70,10 +70,9 @@ func readUploadedArchive(archive txtar.File) (*Bundle, error) {
 		return b, nil
 	}
 	if err == nil {
-		var checkout fs.FS
-		var folder string
-		if checkout, folder, err = x.open(""); err == nil {
-			err = b.addImported(checkout, folder)
+		var files fs.FS
+		if files, err = txtar.FS(&txtar.Archive{Files: x.files}); err == nil {
+			err = b.addImported(files)
 		}
 	}
 	if err != nil {
@@ -82,16 +81,18 @@ func readUploadedArchive(archive txtar.File) (*Bundle, error) {
 	return b, nil
 }
 
-// addImported adds the imported files of a Raft and its service, without their tests, which the page cannot run.
-func (b *Bundle) addImported(checkout fs.FS, folder string) error {
-	w, err := ImportForPage(checkout, folder)
+// addImported adds the imported files of a Raft and its services.
+func (b *Bundle) addImported(files fs.FS) error {
+	found, err := Find(files, ".")
 	if err != nil {
 		return err
 	}
-	for _, name := range slices.Sorted(maps.Keys(w.Files)) {
-		if !strings.HasSuffix(name, "_test.go") {
-			b.Files = append(b.Files, txtar.File{Name: name, Data: []byte(w.Files[name])})
-		}
+	w, err := found.ImportForPage()
+	if err != nil {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(w.Sources())) {
+		b.Files = append(b.Files, txtar.File{Name: name, Data: []byte(w.Files[name])})
 	}
 	if len(w.Omitted) > 0 {
 		b.Notes = append(b.Notes, fmt.Sprintf("Left out, since the lab has its own: %s.", strings.Join(w.Omitted, ", ")))

@@ -150,7 +150,9 @@ func StartServerShardGrp() { rsm.MakeRSM(nil, 0, nil, 0) }
 	files, err := txtar.FS(txtar.Parse([]byte(checkout)))
 	must.Succeed(t, err)
 	for _, folder := range []string{"shardkv1", "raft1"} {
-		w, err := ImportForPage(files, folder)
+		found, err := Find(files, folder)
+		must.Succeed(t, err)
+		w, err := found.ImportForPage()
 		must.Succeed(t, err)
 		var names []string
 		for name := range w.Files {

@@ -10,6 +10,8 @@ import (
 	"testing/fstest"
 
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
+	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/testkit/must"
 )
 
@@ -77,4 +79,17 @@ func (f Files) Zip(t *testing.T) []byte {
 	z := zip.NewWriter(&packed)
 	must.Succeed(t, errors.Join(z.AddFS(folder), z.Close()))
 	return packed.Bytes()
+}
+
+// Imported returns the student's files that `lab run` compiles for an argument, with the built-in tests.
+func Imported(at string) (map[string]string, error) {
+	l, err := builder.Locate(at)
+	if err != nil {
+		return nil, err
+	}
+	work, err := l.Import(submission.Module)
+	if err != nil {
+		return nil, err
+	}
+	return work.Sources(), nil
 }

@@ -1,0 +1,104 @@
+package submission
+
+import (
+	"io/fs"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"tabraft/raft/input"
+	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/tool/gofiles"
+)
+
+// An index answers questions about the folders of a submission, and reads each folder only once.
+type index struct {
+	files   fs.FS
+	folders map[string]*folderFacts
+}
+
+// folderFacts describes the Go files of one folder.
+type folderFacts struct {
+	hasGo, hasRaft bool
+	kind           course.Kind
+	// isShardPart is set for the controller and the groups of a sharded service, which are not services of their own.
+	isShardPart bool
+	imports     []string // of the compiled files that belong to the student, apart from tests
+}
+
+func newIndex(files fs.FS) *index { return &index{files, map[string]*folderFacts{}} }
+
+func (x *index) facts(folder string) *folderFacts {
+	if known := x.folders[folder]; known != nil {
+		return known
+	}
+	saved, _ := readGoFiles(x.files, folder) // errors are reported when the package is imported
+	facts := &folderFacts{hasGo: len(saved) > 0, hasRaft: len(raftFiles(saved, folder)) > 0}
+	found, _ := read(x.files, folder)
+	facts.kind = kindOf(found)
+	facts.isShardPart = facts.kind == course.Shards && !takes(entryPointsOf(found)["MakeClerk"], "ShardCtrler")
+	for _, f := range found {
+		for _, i := range f.tree.Imports {
+			if !f.isTest() && !f.isTester() && !slices.Contains(facts.imports, pathOf(i)) {
+				facts.imports = append(facts.imports, pathOf(i))
+			}
+		}
+	}
+	x.folders[folder] = facts
+	return facts
+}
+
+func (x *index) hasGo(folder string) bool         { return x.facts(folder).hasGo }
+func (x *index) hasRaft(folder string) bool       { return x.facts(folder).hasRaft }
+func (x *index) kindOf(folder string) course.Kind { return x.facts(folder).kind }
+func (x *index) importsOf(folder string) []string { return x.facts(folder).imports }
+
+// entryPointName matches the declaration of one of the entryPoints.
+var entryPointName = regexp.MustCompile(`func\s+(` + strings.Join(entryPoints, "|") + `)\s*\(`)
+
+// mayHavePackage reports whether a folder could have a Raft or a service. It is much faster than parsing the files.
+func (x *index) mayHavePackage(folder string) bool {
+	saved, _ := readGoFiles(x.files, folder)
+	for name, content := range saved {
+		if text, err := input.Text(content); !gofiles.IsTest(name) && (err != nil || entryPointName.MatchString(text)) {
+			return true
+		}
+	}
+	return false
+}
+
+// nearest returns the nearest folder that is or encloses the given one, and that has an entry with the given name.
+func (x *index) nearest(folder, name string) (at string, found bool) {
+	for at = folder; ; at = path.Dir(at) {
+		if _, err := fs.Stat(x.files, path.Join(at, name)); err == nil || at == "." {
+			return at, err == nil
+		}
+	}
+}
+
+// subfolders returns the folders in a folder, apart from hidden ones.
+func (x *index) subfolders(folder string) (found []string) {
+	entries, _ := fs.ReadDir(x.files, folder)
+	for _, entry := range entries {
+		if entry.IsDir() && !strings.HasPrefix(entry.Name(), ".") {
+			found = append(found, path.Join(folder, entry.Name()))
+		}
+	}
+	return found
+}
+
+// partsInside returns the relative import path of the package that a service's tests need, although the service may not
+// import it: its lock, or its shard groups. A module of `lab new -from` has that package one level deeper.
+func (x *index) partsInside(service string) []string {
+	name := map[course.Kind]string{course.KVSrv1: "lock", course.Shards: "shardgrp"}[x.kindOf(service)]
+	if name == "" {
+		return nil
+	}
+	for _, above := range append([]string{service}, x.subfolders(service)...) {
+		if part := path.Join(above, name); x.kindOf(part) != "" {
+			return []string{"./" + relative(part, service)}
+		}
+	}
+	return nil
+}
