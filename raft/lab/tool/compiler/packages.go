@@ -280,7 +280,7 @@ func emptyService() (Service, error) {
 	const at = submission.Module + "/" + folder
 	s := service(course.Newest(true), servicePart, submission.Part{Kind: course.RSM, Import: at + "/rsm"},
 		submission.Part{Kind: course.KVRaft1, Import: at})
-	s.Title = "the newest course's empty service"
+	s.Title = "MIT's empty service of 2025, instead of the gaps"
 	for _, name := range []string{"rsm/rsm.go", "server.go", "client.go"} {
 		text, err := os.ReadFile(filepath.Join("raft/lab/skeleton", folder, name))
 		if err != nil {

@@ -32,7 +32,9 @@ export function fileMenu(workspace: Workspace, importer: Importer): HTMLElement 
     );
     const services = listed.map(([folder, { title }]) => {
       const verb = files.present.includes(folder) ? "Reset" : "Add";
-      return [`${verb} part ${partOf(lab.services, folder)}: ${title}`, () => workspace.startService(folder)] as const;
+      // Part E has two forms. A teacher names the one that counts by its folder, as the grader does.
+      const label = `${verb} part ${partOf(lab.services, folder)} (${folder}): ${title}`;
+      return [label, () => workspace.startService(folder)] as const;
     });
     return [
       ...(editor.readOnly ? [] : [{ label: "Files", items: single }]),
