@@ -14,7 +14,7 @@ import (
 )
 
 // A student takes the tour and lesson 1, and solves gap 1. Then the student goes from the skeleton through parts A and
-// B, looks at the other parts on the way, runs the Raft in three tabs, closes its leader, and goes on to the service.
+// B, looks at the other parts on the way, runs the Raft in three tabs, closes its leader, and hands in the service.
 // Everything is done with the mouse and the keyboard, and only the first page's address is typed.
 func TestJourneyOfAStudent(t *testing.T) {
 	tier.Browser(t)
@@ -61,6 +61,7 @@ func TestJourneyOfAStudent(t *testing.T) {
 	tb.pressCtrlEnter()
 	waitText(t, tb, ".rows", "Gap 10 passes all 4 cases", labBuildTimeout)
 	checkReadOnOwnRaft(t, tb, raft)
+	handInPartE(t, tb)
 }
 
 // checkReadOnOwnRaft answers gap 13 on a Raft that lacks the textbook's names: wrongly, correctly, and with a method
