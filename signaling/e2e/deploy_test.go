@@ -145,9 +145,6 @@ func TestService(t *testing.T) {
 // almost empty root directory, as an unprivileged user. `make test-deploy` has built the program as the first stage
 // would.
 func TestDockerfile(t *testing.T) {
-	if os.Getuid() != 0 {
-		t.Skip("this needs root")
-	}
 	file := doctest.Find(t, "FROM scratch")
 	if !strings.Contains(file, "\nRUN CGO_ENABLED=0 make build\n") {
 		t.Fatalf("the program is built in another way than here:\n%s", file)
@@ -159,19 +156,27 @@ func TestDockerfile(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	runInEmptyRoot(t, entry[0], arguments...)
+	checkServes(t, "http://localhost:8080/")
+}
+
+// runInEmptyRoot runs tabraft as an unprivileged user, at a path in an otherwise almost empty root directory.
+func runInEmptyRoot(t *testing.T, path string, arguments ...string) {
+	if os.Getuid() != 0 {
+		t.Skip("this needs root")
+	}
 	root := folder(t)
 	b, err := os.ReadFile(program(t))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(root, entry[0]), b, 0o755); err != nil {
+	if err := os.WriteFile(filepath.Join(root, path), b, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command(entry[0], arguments...)
+	cmd := exec.Command(path, arguments...)
 	cmd.Dir, cmd.Env, cmd.Err = "/", []string{}, nil
 	cmd.SysProcAttr = &syscall.SysProcAttr{Chroot: root, Credential: &syscall.Credential{Uid: 65534, Gid: 65534}, Pdeathsig: syscall.SIGKILL}
 	run(t, cmd)
-	checkServes(t, "http://localhost:8080/")
 }
 
 func TestBehindNginx(t *testing.T) {

@@ -71,8 +71,9 @@ func serveAddresses(others func() []string) http.HandlerFunc {
 	}
 }
 
-// localAddrs returns the addresses at which other machines can reach this one: IPv4, or else IPv6. It returns nil in a
-// container with its own network, where those addresses are unknown.
+// localAddrs returns the addresses at which other machines can reach this one: IPv4, or else IPv6. Invitations show
+// the first, so that is the one with the default route. It returns nil in a container with its own network, where those
+// addresses are unknown.
 func localAddrs() (v4 []net.IP) {
 	if inContainer(os.DirFS("/")) {
 		return nil
@@ -95,7 +96,22 @@ func localAddrs() (v4 []net.IP) {
 	if len(v4) == 0 {
 		return v6
 	}
+	if i := slices.IndexFunc(v4, routedAddr().Equal); i > 0 {
+		return slices.Concat(v4[i:i+1], v4[:i], v4[i+1:])
+	}
 	return v4
+}
+
+// routedAddr returns this machine's IPv4 address in the network with the default route, or nil. Virtual adapters, such
+// as those of WSL and VirtualBox, have no such route.
+func routedAddr() net.IP {
+	// Connecting a UDP socket only selects a route, and sends nothing. The address is reserved for documentation.
+	c, err := net.Dial("udp4", "192.0.2.1:9")
+	if err != nil {
+		return nil
+	}
+	defer c.Close()
+	return c.LocalAddr().(*net.UDPAddr).IP
 }
 
 // inContainer reports whether this process runs in a container with its own network, which is reachable only through a
