@@ -14,6 +14,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -150,6 +151,14 @@ func occurs(want, in string) bool {
 	return want == "" && in == "" || want != "" && strings.Contains(in, want)
 }
 
+func TestPortThatWindowsHasReserved(t *testing.T) {
+	refused := &net.OpError{Op: "listen", Err: os.NewSyscallError("bind", wsaeAccess)}
+	if err := explainListenError(":8080", refused); !strings.Contains(err.Error(), "reserved by Windows") ||
+		!strings.Contains(err.Error(), "-addr :28080") {
+		t.Error(err)
+	}
+}
+
 func TestPortInUse(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	must.Succeed(t, err)
@@ -158,7 +167,8 @@ func TestPortInUse(t *testing.T) {
 	_, port, _ := net.SplitHostPort(taken.Addr().String())
 	if got.status != exitFailed || got.stdout != "" || strings.Count(got.stderr, "\n") != 1 ||
 		!strings.Contains(got.stderr, "port "+port+" is in use") ||
-		!regexp.MustCompile(`-addr 127.0.0.1:\d+, or make run ADDR=127.0.0.1:\d+`).MatchString(got.stderr) {
+		!regexp.MustCompile(`-addr 127.0.0.1:\d+`).MatchString(got.stderr) ||
+		strings.Contains(got.stderr, ", or make run ADDR=127.0.0.1:") == (runtime.GOOS == "windows") {
 		t.Errorf("%+v", got)
 	}
 }
