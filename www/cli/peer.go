@@ -123,6 +123,8 @@ func (o *peerOptions) complete() error {
 	o.room, o.page = room, base
 	if o.dir == "" {
 		o.dir = filepath.Join(".", "tabraft-"+room.Name)
+	} else if o.dir, err = filepath.Abs(o.dir); err != nil { // runPeer appends to it, so it must end with its own name
+		return fmt.Errorf("-data: %w", err)
 	}
 	if o.signal == "" {
 		if o.signal, err = client.SignalURL(base); err != nil {

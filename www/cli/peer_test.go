@@ -292,7 +292,8 @@ func TestPeerRemovedWhileAway(t *testing.T) {
 	tier.Long(t)
 	first, room, link := startTwo(t)
 	dir := filepath.Join(t.TempDir(), "peer")
-	args := []string{"-room", link, "-data", dir, "-remove-after", "5s", "-hand-over=false"}
+	// A shell appends the slash when it completes the name.
+	args := []string{"-room", link, "-data", dir + "/", "-remove-after", "5s", "-hand-over=false"}
 	p := startPeer(t, args...)
 	id := p.expect(`this is \w+ \w+ \(([0-9a-f]{16})\), room ` + room.Name)[0]
 	p.expect(`(?:follower|leader), term \d+, 3 of 3 servers alive`)
