@@ -222,7 +222,7 @@ func (w *worker) isCurrent(b wire.Block) bool {
 // the state for a new one. Any other server stops, because it could not start again with that file.
 func (w *worker) blockFailed(ref reference, err error) {
 	switch isDamaged := errors.Is(err, errDamaged) || errors.Is(err, fs.ErrNotExist); {
-	case !isDamaged: // too many open files, for example
+	case !isDamaged: // the file could not be opened, for example because too many are open
 		w.n.snapshotFailed(fmt.Errorf("sending %s: %w", ref.name(), err))
 	case w.disk == nil:
 		w.n.end(unreadableSnapshotError(ref, err))

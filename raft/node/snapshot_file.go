@@ -106,8 +106,8 @@ func checkBlock(index, number uint64, block []byte) error {
 // readBlock reads a block with its checksum into buffer, which has room for both, and checks it.
 func readBlock(f io.ReaderAt, index, number uint64, buffer []byte) ([]byte, error) {
 	n, err := f.ReadAt(buffer, int64(number)*(blockSize+crcSize))
-	if err != nil && err != io.EOF {
-		return nil, err
+	if err != nil && err != io.EOF { // a bad sector, or a wrong checksum in a file system that has its own
+		return nil, fmt.Errorf("%w: %w", errDamaged, err)
 	}
 	return buffer[:n], checkBlock(index, number, buffer[:n])
 }

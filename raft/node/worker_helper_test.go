@@ -3,6 +3,7 @@ package node
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -19,8 +20,9 @@ import (
 // memorySnapshots is a SnapshotStore in memory.
 type memorySnapshots struct {
 	mu    sync.Mutex
-	files map[string][]byte
-	err   error // returned by Create
+	files map[string][]byte // a nil file opens, but cannot be read
+	// err is returned by Create, and openErr by Open.
+	err, openErr error
 }
 
 func (s *memorySnapshots) Create(write func(io.Writer) (string, error)) error {
@@ -45,11 +47,21 @@ func (memoryFile) Close() error { return nil }
 func (s *memorySnapshots) Open(name string) (SnapshotFile, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if b, found := s.files[name]; found {
+	switch b, found := s.files[name]; {
+	case s.openErr != nil:
+		return nil, s.openErr
+	case !found:
+		return nil, fs.ErrNotExist
+	case b == nil:
+		return unreadableFile{}, nil
+	default:
 		return memoryFile{bytes.NewReader(b)}, nil
 	}
-	return nil, fs.ErrNotExist
 }
+
+type unreadableFile struct{ memoryFile }
+
+func (unreadableFile) ReadAt([]byte, int64) (int, error) { return 0, errors.New("input/output error") }
 
 func (s *memorySnapshots) RemoveBefore(limit string) error {
 	s.change(func() { maps.DeleteFunc(s.files, func(name string, _ []byte) bool { return name < limit }) })

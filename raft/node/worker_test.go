@@ -241,6 +241,7 @@ var snapshotDamages = map[string]func(files map[string][]byte, name string){
 	"cut in a block":  func(files map[string][]byte, name string) { files[name] = files[name][:blockSize+100] },
 	"cut after one":   func(files map[string][]byte, name string) { files[name] = files[name][:blockSize+crcSize] },
 	"no file anymore": func(files map[string][]byte, name string) { delete(files, name) },
+	"a bad sector":    func(files map[string][]byte, name string) { files[name] = nil },
 }
 
 func TestDamagedSnapshotStopsItsServer(t *testing.T) {
@@ -272,6 +273,22 @@ func TestDamagedSnapshotStopsItsServer(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestSnapshotThatCannotBeOpenedIsTriedAgain(t *testing.T) {
+	withWorkers(t, func(t *testing.T, c *workerCluster) {
+		c.three()
+		c.large()
+		leader, tooMany := c.leader(), errors.New("too many open files")
+		store := c.stores[leader.id]
+		store.change(func() { store.openErr = tooMany })
+		c.start(4)
+		c.until("it reports the error", 5*time.Second, func() bool { return errors.Is(leader.Status().SnapshotErr, tooMany) })
+		store.change(func() { store.openErr = nil })
+		if all := c.awaitAgreement(); len(all) != 30 || leader.Err() != nil {
+			t.Errorf("%d commands; the leader: %v", len(all), leader.Err())
+		}
+	})
 }
 
 func TestFailedSnapshotIsReportedAndLosesNothing(t *testing.T) {

@@ -178,6 +178,9 @@ func (c *cluster) reap() {
 		case slices.Contains(c.others, s):
 			s.halted = err
 		case full && errors.Is(err, errDiskFull):
+		case errors.Is(err, errBadSector) && s.damaged && !c.onDisk: // with a database, it makes a new snapshot
+			c.note("the operator moves the directory of %d away", s.id)
+			c.wipe(s)
 		case errors.Is(err, node.ErrRemoved) && s.leaving:
 			c.retire(s)
 			c.gone = append(c.gone, s.id) // after a rollback, the cluster may list this server again

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -23,8 +24,9 @@ import (
 const lengthFile = "length"
 
 var (
-	errPowerOff = errors.New("the power is off")
-	errDiskFull = errors.New("no space left on the device")
+	errPowerOff  = errors.New("the power is off")
+	errDiskFull  = errors.New("no space left on the device")
+	errBadSector = errors.New("input/output error")
 )
 
 // image is the content of a directory, by file name.
@@ -82,6 +84,9 @@ type disk struct {
 	// full fails all writes, and nearlyFull only those of snapshots.
 	full, nearlyFull atomic.Bool
 	off              chan struct{} // closed when the server crashes
+	// unreadable has the names of the snapshots with a bad sector, and failedReads counts the attempts to read them.
+	unreadable  sync.Map
+	failedReads atomic.Int32
 	// syncedLength is the content of lengthFile at its last fsync. remains holds the files as the interrupted write
 	// left them.
 	syncedLength []byte
@@ -109,8 +114,27 @@ func (s snapshots) Create(write func(io.Writer) (string, error)) error {
 		if nearlyFull && strings.HasPrefix(name, "snapshot-") {
 			return "", errDiskFull
 		}
+		s.disk.unreadable.Delete(name) // the new file has other sectors
 		return name, err
 	})
+}
+
+func (s snapshots) Open(name string) (node.SnapshotFile, error) {
+	file, err := s.Snapshots.Open(name)
+	if _, isBad := s.disk.unreadable.Load(name); isBad && err == nil {
+		return unreadableFile{file, s.disk}, nil
+	}
+	return file, err
+}
+
+type unreadableFile struct {
+	io.Closer
+	disk *disk
+}
+
+func (f unreadableFile) ReadAt([]byte, int64) (int, error) {
+	f.disk.failedReads.Add(1)
+	return 0, errBadSector
 }
 
 func (d *disk) Load(f func(record []byte) error) error {

@@ -13,7 +13,7 @@
 //	guarantee_test.go   what must hold under which losses; no check is ever turned off
 //	checker_test.go     the clients: no lost write, no stale read
 //	cluster_test.go     virtual time; host_test.go starts and stops a server
-//	disk_test.go        power cuts and full disks; network_test.go and machine_test.go are the other parts
+//	disk_test.go        power cuts, full disks, bad sectors; network_test.go and machine_test.go are the others
 //	database_test.go    a state machine on a disk that loses unflushed writes, and databases that get mixed up
 //
 // A seed does not repeat its run, because it does not fix the order of goroutines. So the search only finds faults, and

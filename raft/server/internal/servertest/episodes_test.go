@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"tabraft/raft/testkit/must"
@@ -241,6 +242,42 @@ func (c *cluster) forcedRecovery() {
 			c.fail("no way out: no write commits, although a quorum is up and the operator has accepted the loss")
 		}
 	}
+}
+
+// badSector makes the leader's snapshots unreadable while a follower needs one. That follower must still catch up. The
+// result reports whether the leader has tried to read one.
+func (c *cluster) badSector() (wasRead bool) {
+	leader := c.awaitLeader()
+	if len(leader.Status().Configuration.Voters) < 3 || !c.mayDamage(leader) {
+		return false
+	}
+	follower := pick(c, without(c.servers, leader))
+	c.note("%d crashes, and falls behind", follower.id)
+	c.crash(follower, false)
+	c.run(2 * time.Second)
+	c.snapshot()
+	c.run(time.Second)
+	if leader.incarnation == nil {
+		return false
+	}
+	c.note("the snapshots of %d get a bad sector, and %d starts", leader.id, follower.id)
+	disk, committed := leader.disk, leader.Status().CommitIndex
+	for name := range readImage(leader.dir) {
+		if strings.HasPrefix(name, "snapshot-") {
+			disk.unreadable.Store(name, true)
+		}
+	}
+	c.start(follower)
+	c.quiet = true // further writes would soon cause a new snapshot
+	hasCaughtUp := c.until(progressLimit, func() bool {
+		return follower.incarnation != nil && follower.Status().LastApplied >= committed
+	})
+	c.quiet = false
+	disk.unreadable.Clear()
+	if !hasCaughtUp {
+		c.fail("endless wait: server %d does not catch up, because %d cannot read its snapshot", follower.id, leader.id)
+	}
+	return disk.failedReads.Load() > 0
 }
 
 func (c *cluster) fillDisk() {

@@ -52,6 +52,15 @@ func (c *cluster) stopWithLaggard(s *host) {
 	}
 }
 
+func TestUnreadableSnapshotStrandsNoFollower(t *testing.T) {
+	script(t, 3, func(c *cluster) {
+		if !c.badSector() {
+			c.fail("the follower has not needed the snapshot")
+		}
+		c.settle()
+	})
+}
+
 func TestDrillMachineInAMembersPlaceStopsNobody(t *testing.T) {
 	for _, spares := range []int{1, 3} {
 		for _, outage := range []bool{false, true} {
