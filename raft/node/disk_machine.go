@@ -294,7 +294,7 @@ func (d *database) commit(a *applier, commands []Command) ([][]byte, error) {
 		err = fmt.Errorf("ApplyBatch has returned %d results for %d commands", len(results), len(commands))
 	}
 	if err != nil {
-		return nil, fmt.Errorf("applying the entries up to %d: %w", a.at.Index, err)
+		return nil, fmt.Errorf("the database failed to apply the entries up to %d: %w", a.at.Index, err)
 	}
 	return results, nil
 }
