@@ -267,6 +267,12 @@ func TestEveryCommandOfTheManual(t *testing.T) {
 		t.Fatalf("without a majority, the backup ends with %v, and the file has %d bytes", err, len(m.file("backup")))
 	}
 	offline := m.next("-backup")
+	for _, command := range []string{backup, offline} {
+		// On XFS, a power cut after the rename of an unflushed file can leave 0 bytes in place of the last backup.
+		if !strings.HasSuffix(command, "&& sync backup.new && mv backup.new backup") {
+			t.Errorf("this does not flush the backup before it replaces the last one: %s", command)
+		}
+	}
 	if err := m.shell(offline).Run(); err == nil || !bytes.Equal(m.file("backup"), good) {
 		t.Fatalf("the backup of a running server's directory ends with %v", err)
 	}
