@@ -84,7 +84,11 @@ func (s *Server) iceServers(c *conn) []ICEServer {
 		}
 	}
 	for _, address := range s.ice {
-		add(address)
+		if strings.HasPrefix(address, "turn:") && !strings.Contains(address, "?") {
+			add(address, address+"?transport=tcp") // without a transport, clients try only UDP
+		} else {
+			add(address)
+		}
 	}
 	stun, turn := s.builtinURLs(c.host)
 	add(stun...)

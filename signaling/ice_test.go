@@ -120,6 +120,15 @@ func TestTURNPasswordsForClientsInARoom(t *testing.T) {
 	}
 }
 
+func TestRelayWithoutATransportIsOfferedOverTCPToo(t *testing.T) {
+	_, web := start(t, Config{ICE: []string{"turn:a:3478", "turn:b?transport=udp", "turns:c", "stun:d"}, Secret: "north"})
+	connect(t, web, Hello(tokenA, peer(1, 1))).expect(TypeWelcome)
+	given := addresses(connect(t, web, Hello(tokenA, peer(2, 1))).expect(TypeWelcome).ICE)
+	if fmt.Sprint(given) != "[turn:a:3478 turn:a:3478?transport=tcp turn:b?transport=udp turns:c stun:d]" {
+		t.Error(given)
+	}
+}
+
 // A computer that runs both the server and a tab sleeps for hours, and their connection survives. The tab's password
 // has expired meanwhile, so it gets a new one immediately.
 func TestTURNPasswordsAfterSleep(t *testing.T) {
