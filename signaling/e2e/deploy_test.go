@@ -18,6 +18,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -28,6 +29,7 @@ import (
 	"tabraft/raft/testkit/doctest"
 	"tabraft/raft/testkit/tier"
 	"tabraft/signaling"
+	"tabraft/signaling/client"
 )
 
 // certificates is the certificate folder that the manual's examples use. The tests replace it with their own folder,
@@ -67,16 +69,23 @@ func shell(t *testing.T, dir, command string, environment ...string) *process {
 	return start(t, append(environment, path), "sh", "-c", "cd "+dir+" && exec "+strings.TrimSpace(command))
 }
 
+// dial connects to this machine, whatever the host's name is.
+func dial(ctx context.Context, network, at string) (net.Conn, error) {
+	_, port, _ := net.SplitHostPort(at)
+	return new(net.Dialer).DialContext(ctx, network, "127.0.0.1:"+port)
+}
+
+var (
+	anyCertificate = &tls.Config{InsecureSkipVerify: true}
+	web            = &http.Client{
+		Transport: &http.Transport{DialContext: dial, TLSClientConfig: anyCertificate, DisableKeepAlives: true},
+		Timeout:   waitTimeout,
+	}
+)
+
 // checkServes checks that the page is served at address, and that two clients can join a room and exchange a signal.
 func checkServes(t *testing.T, address string) {
 	t.Helper()
-	dial := func(ctx context.Context, network, at string) (net.Conn, error) {
-		_, port, _ := net.SplitHostPort(at)
-		return new(net.Dialer).DialContext(ctx, network, "127.0.0.1:"+port)
-	}
-	config := &tls.Config{InsecureSkipVerify: true}
-	web := &http.Client{Transport: &http.Transport{DialContext: dial, TLSClientConfig: config, DisableKeepAlives: true},
-		Timeout: waitTimeout}
 	eventually(t, waitTimeout, func() error {
 		answer, err := web.Get(address)
 		if err != nil {
@@ -92,7 +101,7 @@ func checkServes(t *testing.T, address string) {
 
 	join := func(id string) *websocket.Conn {
 		hello := signaling.Hello(strings.Repeat("a", 32), signaling.Peer{ID: id, Incarnation: id, Kind: signaling.KindTab})
-		dialer := websocket.Dialer{NetDialContext: dial, TLSClientConfig: config, Subprotocols: []string{hello}}
+		dialer := websocket.Dialer{NetDialContext: dial, TLSClientConfig: anyCertificate, Subprotocols: []string{hello}}
 		ws, _, err := dialer.Dial("ws"+strings.TrimPrefix(address, "http")+"signal", http.Header{"Origin": {strings.Join(strings.SplitN(address, "/", 4)[:3], "/")}})
 		if err != nil {
 			t.Fatal(err)
@@ -182,7 +191,20 @@ func runInEmptyRoot(t *testing.T, path string, arguments ...string) {
 func TestBehindNginx(t *testing.T) {
 	dir := folder(t)
 	shell(t, dir, "tabraft serve -trusted-proxy 127.0.0.1")
-	nginx(t, dir, "server { listen 80; "+doctest.Find(t, "location /raft/")+"}")
+	nginx(t, dir, doctest.Find(t, "worker_connections"), "server { listen 80; "+doctest.Find(t, "location /raft/")+"}")
+	checkServes(t, "http://raft.example.org/raft/")
+
+	// A lecture has 250 students with four tabs each, and the page still loads.
+	var tabs []*testClient
+	for range 250 {
+		room := client.RandomRoom()
+		for range 4 {
+			tab := newTestClient("ws://127.0.0.1/raft/signal", room, len(tabs))
+			t.Cleanup(func() { tab.client.Close() })
+			tabs = append(tabs, tab)
+		}
+	}
+	eventually(t, 3*waitTimeout, listed(tabs))
 	checkServes(t, "http://raft.example.org/raft/")
 }
 
@@ -210,15 +232,61 @@ func threeMachines(t *testing.T, dir string) (bus, machines []*process) {
 
 func TestThreeMachinesBehindNginxAndCaddy(t *testing.T) {
 	dir := folder(t)
-	threeMachines(t, dir)
+	_, machines := threeMachines(t, dir)
+
+	// A rolling upgrade has not reached the last machine yet.
+	earlier := os.Getenv("TABRAFT_EARLIER_PROGRAM")
+	if earlier == "" {
+		t.Fatal("there is no earlier program to test with; make test-deploy builds it")
+	}
+	machines[2].signal(syscall.SIGKILL)
+	<-machines[2].ended
+	command := strings.NewReplacer("tabraft serve", earlier+" serve", "-addr 10.0.0.1:", "-addr 10.0.0.3:")
+	shell(t, dir, command.Replace(doctest.Find(t, "-bus")))
+	eventually(t, waitTimeout, listens("10.0.0.3:8080"))
+	upgraded, old := assetsOf(t, http.DefaultClient, "http://10.0.0.1:8080/"), assetsOf(t, http.DefaultClient, "http://10.0.0.3:8080/")
+	if slices.Equal(upgraded, old) {
+		t.Fatalf("both builds have the same assets: %q", old)
+	}
+
 	t.Run("nginx", func(t *testing.T) {
-		nginx(t, dir, strings.ReplaceAll(doctest.Find(t, "upstream tabraft"), certificates, dir))
+		nginx(t, dir, "events {}", strings.ReplaceAll(doctest.Find(t, "upstream tabraft"), certificates, dir))
 		checkServes(t, "https://raft.example.org/")
+		checkLoadsWhole(t, "https://raft.example.org/")
 	})
 	t.Run("Caddy", func(t *testing.T) {
 		caddy(t, dir, doctest.Find(t, "lb_try_duration"))
 		checkServes(t, "https://raft.example.org/")
+		checkLoadsWhole(t, "https://raft.example.org/")
 	})
+}
+
+func get(t *testing.T, from *http.Client, address string) string {
+	t.Helper()
+	answer, err := from.Get(address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer answer.Body.Close()
+	body, err := io.ReadAll(answer.Body)
+	if err != nil || answer.StatusCode != http.StatusOK {
+		t.Fatalf("%s: %s, %v", address, answer.Status, err)
+	}
+	return string(body)
+}
+
+// assetsOf returns the files that a page names.
+func assetsOf(t *testing.T, from *http.Client, page string) []string {
+	return regexp.MustCompile(`assets/[\w.-]+`).FindAllString(get(t, from, page), -1)
+}
+
+// checkLoadsWhole loads a page and its files often enough to meet every machine, if the proxy picks one at random.
+func checkLoadsWhole(t *testing.T, page string) {
+	for range 20 {
+		for _, asset := range assetsOf(t, web, page) {
+			get(t, web, page+asset)
+		}
+	}
 }
 
 func need(t *testing.T, program string) {
@@ -228,12 +296,14 @@ func need(t *testing.T, program string) {
 	}
 }
 
-// nginx runs nginx with the manual's example in its http section.
-func nginx(t *testing.T, dir, config string) {
+// nginx runs nginx on one core, with the given limits, and with the manual's example in its http section.
+func nginx(t *testing.T, dir, limits, config string) {
 	t.Helper()
 	need(t, "nginx")
-	write(t, dir+"nginx.conf", "daemon off; pid "+dir+"nginx.pid; error_log stderr; events {} http { access_log off;\n"+config+"\n}")
-	start(t, nil, "nginx", "-e", "stderr", "-p", dir, "-c", dir+"nginx.conf")
+	write(t, dir+"nginx.conf", "daemon off; worker_processes 1; pid "+dir+"nginx.pid; error_log stderr;\n"+
+		limits+"\nhttp { access_log off;\n"+config+"\n}")
+	// systemd gives a service this soft limit.
+	start(t, nil, "sh", "-c", "ulimit -Sn 1024 && exec nginx -e stderr -p "+dir+" -c "+dir+"nginx.conf")
 }
 
 // caddy runs Caddy with self-signed certificates, because no CA can issue one here.

@@ -285,5 +285,9 @@ func testDeploy(r *testRun) error {
 	if err := r.link(r.anySite(), program); err != nil {
 		return err
 	}
-	return r.goTest(r.shell, tests)
+	earlier, err := r.buildCommit(untaggedRelease, "-fast") // for a rolling upgrade
+	if err != nil {
+		return err
+	}
+	return r.goTest(r.with("TABRAFT_EARLIER_PROGRAM="+earlier), tests)
 }
