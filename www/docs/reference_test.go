@@ -44,7 +44,7 @@ Every flag can also be set in the environment, such as TABRAFT_TLS_CERT for -tls
 1 on failure and 2 for a wrong command line. The Makefile's targets are listed by make help.
 `
 	page = regexp.MustCompile(`TABRAFT_\w+|-tls-cert|make help`).ReplaceAllString(page, "`$0`")
-	return processors.ReplaceAllString(page+describe(t), "$1(default: one per processor)") + versionSection
+	return processors.ReplaceAllString(page+describe(t, map[string]string{}), "$1(default: one per processor)") + versionSection
 }
 
 // versionSection describes the only command that has no flags, and so no help of its own.
@@ -55,8 +55,9 @@ Prints the version, the commit that the program was built from, and the version 
 [Upgrade](../operate/upgrade.md#find-your-version).
 `
 
-// describe turns the help text of a command, or of all its subcommands, into Markdown.
-func describe(t *testing.T, command ...string) (page string) {
+// describe turns the help text of a command, or of all its subcommands, into Markdown. listed maps the rows so far
+// to their commands, so that the flags of serve are not repeated.
+func describe(t *testing.T, listed map[string]string, command ...string) (page string) {
 	var out bytes.Buffer
 	if status := cli.Run(t.Context(), append(command, "-h"), &out, &out); status != 0 {
 		t.Fatalf("tabraft %s -h exits with %d:\n%s", command, status, &out)
@@ -66,7 +67,7 @@ func describe(t *testing.T, command ...string) (page string) {
 	if len(flags) == 0 {
 		for _, m := range listedCommand.FindAllStringSubmatch(help, -1) {
 			if m[1] != "help" && m[1] != "version" {
-				page += describe(t, append(command, m[1])...)
+				page += describe(t, listed, append(command, m[1])...)
 			}
 		}
 		return page
@@ -75,8 +76,17 @@ func describe(t *testing.T, command ...string) (page string) {
 	about = regexp.MustCompile(`(?m)^ +`).ReplaceAllString(about, "")
 	page = fmt.Sprintf("\n## tabraft %s\n\n%s\n\n| Flag | Meaning |\n|---|---|\n", strings.Join(command, " "),
 		escape.Replace(about))
+	var shared []string
 	for _, m := range flags {
-		page += fmt.Sprintf("| `%s` | %s |\n", m[1], escape.Replace(strings.Join(strings.Fields(m[2]), " ")))
+		row := fmt.Sprintf("| `%s` | %s |\n", m[1], escape.Replace(strings.Join(strings.Fields(m[2]), " ")))
+		if listed[row] == "serve" {
+			shared = append(shared, "`"+strings.Fields(m[1])[0]+"`")
+			continue
+		}
+		page, listed[row] = page+row, strings.Join(command, " ")
+	}
+	if len(shared) > 0 {
+		page += fmt.Sprintf("| %s | as for [tabraft serve](#tabraft-serve) |\n", strings.Join(shared, ", "))
 	}
 	return page
 }

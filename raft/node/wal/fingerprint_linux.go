@@ -9,7 +9,7 @@ import (
 
 // fingerprints returns the accepted fingerprints of a directory. The current one uses the birth time, if the file
 // system records one, which survives the chown that container runtimes run at every mount. The last one uses the ctime,
-// as commit 2fa023a did.
+// which existing directories may have stored.
 func fingerprints(path string, origin, length os.FileInfo) []uint64 {
 	inode, born := uint64(length.Sys().(*syscall.Stat_t).Ino), origin.ModTime().UnixNano()
 	if t, known := birthTime(path); known {
