@@ -42,6 +42,7 @@ const (
 	// large batch looks like costly commands until the next heavy load.
 	refusedBurstShare = 0.04
 	// A light load is served in full one deadline plus recoveryTime after a burst, an overload or a slow period.
+	// If commands have become slower, a server must also have applied its backlog. The guide to Go states this limit.
 	recoveryTime = 5 * time.Second
 )
 
@@ -85,6 +86,15 @@ func TestRandomLoads(t *testing.T) {
 			run(fmt.Sprint("idle-", seed), drawIdleDatabase(seed), seed)
 		}
 	}
+}
+
+// A follower has 400 committed commands to apply when their cost doubles.
+func TestRefusalsEndWithTheBacklogOfSlowerCommands(t *testing.T) {
+	tier.Once(t)
+	const seed = 6825930150
+	withWorkers(t, func(t *testing.T, c *workerCluster) {
+		checkLoad(t, drawScenario(seed), runLoad(c, drawScenario(seed), seed))
+	})
 }
 
 // With uneven costs, the work in a queue of a given length varies so much that some commands must be late.
@@ -151,6 +161,8 @@ type attempt struct {
 	at      time.Duration // since the scenario's start
 	refused bool
 	late    bool
+	// isBehind is set for a light load if this command and the committed ones take three quarters of the deadline.
+	isBehind bool
 }
 
 // runLoad runs a scenario on three servers, and returns the commands of each phase.
@@ -182,6 +194,10 @@ func runLoad(c *workerCluster, s loadScenario, seed uint64) (attempts [][]*attem
 		for p.kind != noLoad && time.Now().Before(end) {
 			a, n := &attempt{at: time.Since(start)}, c.servers[raft.ID(1+p.servers[len(own)%len(p.servers)])].Node
 			own = append(own, a)
+			if p.kind == lightLoad {
+				st := n.Status()
+				a.isBehind = p.batch(float64(st.CommitIndex-st.LastApplied+1)) > p.deadline*3/4
+			}
 			command := s.drawCommand(gaps)
 			all.Go(func() {
 				ctx, cancel := context.WithTimeout(c.t.Context(), p.deadline)
@@ -251,6 +267,9 @@ func checkLoad(t *testing.T, s loadScenario, attempts [][]*attempt) *loadResults
 		case p.kind == overLoad && p.isLasting(known):
 			results.add(overloadResults(p, known))
 		case p.kind == lightLoad && len(known) > 0:
+			if i > 0 && p.each > s.phases[i-1].each {
+				known = slices.DeleteFunc(known, func(a *attempt) bool { return a.refused && a.isBehind })
+			}
 			results.add(lightLoadResults(known, recoveries))
 		case p.kind == burstLoad && s.burstFits(i):
 			results.add(burstResults(attempts[i]))
