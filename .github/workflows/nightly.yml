@@ -37,11 +37,13 @@ jobs:
     env:
       TABRAFT_TEST_STRICT: "1"
     steps:
-      - run: apt-get update -q && apt-get install -qy --no-install-recommends ca-certificates curl git make patch
+      - run: apt-get update -q && apt-get install -qy --no-install-recommends ca-certificates bzip2 curl git make patch
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0
       - uses: ./.github/setup
+      - if: matrix.name == 'lab'
+        uses: mamba-org/setup-micromamba@v2 # which installs PowerShell
       - run: make install-test-deps
       - run: ${{ matrix.command }}
       - if: failure()

@@ -24,6 +24,7 @@
 //	room         runs the student's Raft as one server among browser tabs
 //	course       the courses' years, and the kinds of their labs
 //	disclosure   how much of a result students see
+//	shell        writes the commands that people paste
 //	unsent       the values that gob leaves out, because their fields are unexported
 //	loopcheck    detects endless loops in a program with one thread
 //	seeded       gives a program in a JavaScript host its seeded clock and randomness
@@ -66,7 +67,7 @@ import (
 //
 //go:embed labgob labrpc raftapi suite tester
 //go:embed harness/course harness/disclosure harness/exam harness/gapcases harness/kvsuite harness/loopcheck
-//go:embed harness/record harness/room harness/rules harness/runner harness/unsent all:tool/toolchain
+//go:embed harness/record harness/room harness/rules harness/runner harness/shell harness/unsent all:tool/toolchain
 //go:embed service/rpc service/kvtest service/shardkv1/shardcfg service/shardkv1/shardgrp/shardrpc
 var library embed.FS
 

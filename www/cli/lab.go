@@ -9,10 +9,12 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
 	"tabraft/raft/lab/harness/disclosure"
+	"tabraft/raft/lab/harness/shell"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/lab/tool/toolchain"
@@ -70,38 +72,43 @@ func labNew(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if err := toolchain.Check(ctx); err != nil {
 		fmt.Fprintln(stderr, err)
 	}
-	goTest := toolchain.Before(ctx) + "go test"
+	isService := submission.ServiceIn(os.DirFS(dir), ".") != ""
 	if work == nil {
-		fmt.Fprintf(stdout, "%[1]s is ready. Write your Raft in %[1]s/raft.go; then\n", dir)
+		fmt.Fprintf(stdout, "%s is ready. Write your Raft in %s.\n", dir, filepath.Join(dir, "raft.go"))
 	} else {
 		what := "Raft"
-		service := submission.ServiceIn(os.DirFS(dir), ".") != ""
-		if service {
+		if isService {
 			what = "service"
 		}
-		fmt.Fprintf(stdout, "Imported the %s from %s into %s.\n", what, shellWord(*from), dir)
+		fmt.Fprintf(stdout, "Imported the %s from %s into %s.\n", what, shell.Line(*from), dir)
 		printImportNotes(stdout, work)
 		for _, folder := range work.Services {
-			fmt.Fprintf(stdout, "Its service %s is in the folder of that name, where go test runs its tests.\n", folder)
+			fmt.Fprintf(stdout, "Its service %s is in the folder of that name, with its tests.\n", folder)
 		}
-		if service {
-			fmt.Fprintf(stdout, "\n  cd %[1]s && %[2]s\n\nruns its tests. From here,\n\n  tabraft lab run -count 20 %[1]s\n\n"+
-				"runs each of them twenty times on all cores.\n", shellWord(dir), goTest)
-			return exitOK
-		}
-		fmt.Fprintln(stdout, "To test it:")
 	}
-	fmt.Fprintf(stdout, `
-  cd %[1]s && %[2]s -run 3A
-
-runs part A of the tests, and 3B, 3C, 3D the others (2A to 2D, as the parts were called until
-2023, work as well). From here,
-
-  tabraft lab run -count 100 %[1]s
-
-runs all of them a hundred times on all cores.
-`, shellWord(dir), goTest)
+	printFirstCommands(stdout, dir, isService, toolchain.GoTestWorks(ctx))
 	return exitOK
+}
+
+// printFirstCommands says how to test a new module. The commands are meant to be pasted one after another.
+func printFirstCommands(w io.Writer, dir string, isService, goTestWorks bool) {
+	test, folder := "go test", ""
+	if !goTestWorks {
+		test, folder = "tabraft lab run", " ." // it selects a release of Go, and ignores the user's settings
+	}
+	fmt.Fprintf(w, "To test it:\n\n  %s\n", shell.Line("cd", dir))
+	if isService {
+		fmt.Fprintf(w, "  %s%s\n\nTo run each test twenty times on all cores:\n\n  tabraft lab run -count 20 .\n",
+			test, folder)
+		return
+	}
+	fmt.Fprintf(w, `  %s -run 3A%s
+
+That runs part A of the tests, and 3B, 3C, 3D run the others (2A to 2D, as the parts were called
+until 2023, work as well). To run all of them a hundred times on all cores:
+
+  tabraft lab run -count 100 .
+`, test, folder)
 }
 
 // discloseFlag adds the flag -disclose, which limits the details that students see.
@@ -123,17 +130,4 @@ func printImportNotes(w io.Writer, work *submission.Work) {
 	for _, text := range work.Advice {
 		fmt.Fprintln(w, "Note:", text)
 	}
-}
-
-// shellWord quotes an argument for a shell. A very long argument, which is a link with a Raft's source code in it, is
-// replaced with a placeholder.
-func shellWord(arg string) string {
-	const longest = 500
-	switch {
-	case len(arg) > longest:
-		return "LINK"
-	case strings.ContainsAny(arg, " \t&#;|<>()$`*?[]!'\"\\"):
-		return "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
-	}
-	return arg
 }

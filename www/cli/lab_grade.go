@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"tabraft/raft/lab/harness/disclosure"
+	"tabraft/raft/lab/harness/shell"
 	"tabraft/raft/lab/tool/grade"
 	"tabraft/www"
 )
@@ -239,12 +240,12 @@ func (f *gradeFlags) writeExample(dir string, stdout io.Writer) error {
 	if err != nil {
 		return err
 	}
-	name, next := filepath.Join(dir, pointsFile), dir
-	if f.points != "" {
-		name, next = f.points, "-points "+f.points+" "+dir
-	}
+	name, next := cmp.Or(f.points, filepath.Join(dir, pointsFile)), []string{"tabraft", "lab", "grade"}
 	if f.course != "" {
-		next = "-course " + f.course + " " + next
+		next = append(next, "-course", f.course)
+	}
+	if f.points != "" {
+		next = append(next, "-points", f.points)
 	}
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {
@@ -252,7 +253,7 @@ func (f *gradeFlags) writeExample(dir string, stdout io.Writer) error {
 	}
 	_, err = io.WriteString(file, text)
 	if err = errors.Join(err, file.Close()); err == nil {
-		fmt.Fprintf(stdout, "Wrote %s. Edit the points in it, then run: tabraft lab grade %s\n", name, next)
+		fmt.Fprintf(stdout, "Wrote %s. Edit the points in it, then run: %s\n", name, shell.Line(append(next, dir)...))
 	}
 	return err
 }

@@ -19,6 +19,7 @@ import (
 
 	"tabraft/raft/input"
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/shell"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout"
@@ -144,24 +145,28 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 	return report.Passed() && !(o.strict && report.Found()), err
 }
 
-// replay returns a function that formats the command line for repeating a run. The parameter pattern maps a test's name
-// to the value of -run that selects that test.
-func (o *labRunOptions) replay(dir string, pattern func(test string) string) func(suite.Result) string {
-	flags := ""
+// replay returns a function that formats the command line for repeating a run. prefix precedes a test's name in the
+// value of -run. That pattern has no anchors, which no quoting would bring through every shell.
+func (o *labRunOptions) replay(dir, prefix string) func(suite.Result) string {
+	var flags []string
 	if o.Real {
-		flags += " -real"
+		flags = append(flags, "-real")
 	}
 	if o.race {
-		flags += " -race"
+		flags = append(flags, "-race")
 	}
 	if o.builtin {
-		flags += " -builtin"
+		flags = append(flags, "-builtin")
 	}
 	if o.onTextbook {
-		flags += " -textbook"
+		flags = append(flags, "-textbook")
+	}
+	if o.Year != 0 {
+		flags = append(flags, "-year", strconv.Itoa(int(o.Year)))
 	}
 	return func(r suite.Result) string {
-		return fmt.Sprintf("tabraft lab run -run %s -seed %d%s %s", pattern(r.Test), r.Seed, flags, shellWord(dir))
+		command := []string{"tabraft", "lab", "run", "-run", prefix + r.Test, "-seed", fmt.Sprint(r.Seed)}
+		return shell.Line(slices.Concat(command, flags, []string{dir})...)
 	}
 }
 
@@ -170,14 +175,15 @@ func (o *labRunOptions) runBuiltin(
 	ctx context.Context, dir, temp string, notOwn error, stdout, stderr io.Writer,
 ) (*builder.Report, error) {
 	o.builtin = o.builtin || o.Year != 0
+	o.Replay = o.replay(dir, "") // before the build detects a year that the user has not named
 	program := toolchain.Executable(temp, "lab")
 	var notes strings.Builder
 	p, err := builder.Open(ctx, dir)
 	if err == nil {
 		o.opened = p
 		if p.Work != nil {
-			fmt.Fprintf(&notes, "testing a copy of %s with the lab's packages; tabraft lab new -from %[1]s ./myraft "+
-				"makes a permanent one\n", shellWord(dir))
+			fmt.Fprintf(&notes, "testing a copy with the lab's packages; to make a permanent one: %s\n",
+				shell.Line("tabraft", "lab", "new", "-from", dir, "./myraft"))
 			printImportNotes(&notes, p.Work)
 		}
 		if errors.Is(notOwn, checkout.ErrNoTests) {
@@ -194,7 +200,6 @@ func (o *labRunOptions) runBuiltin(
 	if err != nil {
 		return nil, err
 	}
-	o.Replay = o.replay(dir, func(test string) string { return test })
 	o.recorded = builtinReplay(ctx, p, temp)
 	report, err := o.test(ctx, program, stdout, stderr)
 	if err != nil {

@@ -136,7 +136,7 @@ func (o *labRunOptions) runOwn(
 	o.Once = func(ctx context.Context, test suite.Case, seed uint64) (builder.Result, error) {
 		return own.programs[test.Name].Run(ctx, test.Name, seed)
 	}
-	o.Replay = o.replay(at, func(test string) string { return shellWord("Test" + test + "$") })
+	o.Replay = o.replay(at, "Test")
 	o.recorded = func(ctx context.Context, test string, seed uint64, until time.Duration) (builder.Result, error) {
 		return own.replays[test](ctx, test, seed, until)
 	}

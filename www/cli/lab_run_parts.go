@@ -10,6 +10,7 @@ import (
 
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/kvsuite"
+	"tabraft/raft/lab/harness/shell"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/submission"
@@ -34,7 +35,7 @@ func printUntestedParts(w io.Writer, at string) {
 	fmt.Fprintf(w, "That was only %s. Not tested: %s. Each part has its own command:\n", partName(l.Package),
 		strings.Join(names, ", "))
 	for _, p := range others {
-		fmt.Fprintln(w, "  tabraft lab run", shellWord(strings.TrimRight(at, `/\`)+"/"+l.PathTo(p)))
+		fmt.Fprintf(w, "  %s\n", shell.Line("tabraft", "lab", "run", strings.TrimRight(at, `/\`)+"/"+l.PathTo(p)))
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"tabraft/raft/input"
+	"tabraft/raft/lab/harness/shell"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout"
@@ -42,7 +43,7 @@ func (o *labRunOptions) explain(ctx context.Context, r builder.Result, dir strin
 	}
 	fmt.Fprint(stdout, r.Report(o.Replay(r.Result)), "  More:     -v adds the diagram, stacks, output and other findings.")
 	if !input.FindLink(dir, "work").Has("work") {
-		fmt.Fprint(stdout, " For a debugger: tabraft lab serve ", shellWord(dir))
+		fmt.Fprint(stdout, " For a debugger: ", shell.Line("tabraft", "lab", "serve", dir))
 	}
 	fmt.Fprintln(stdout)
 }

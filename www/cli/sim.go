@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"tabraft/raft/lab/harness/shell"
 	"tabraft/raft/sim"
 )
 
@@ -153,8 +154,8 @@ func shrinkSim(o simOptions, b sim.BrokenRun, stdout, stderr io.Writer) error {
 	if err := errors.Join(err, f.Close()); err != nil {
 		return fmt.Errorf("writing %s: %w", name, err)
 	}
-	fmt.Fprintf(stdout, "shrunk from %d to %d events, in %s: %v\nto see it: go run ./signaling/cmd/tabraft sim "+
-		"-replay %s\n", len(events), len(short), name, broken, name)
+	fmt.Fprintf(stdout, "shrunk from %d to %d events, in %s: %v\nto see it: %s\n", len(events), len(short), name,
+		broken, shell.Line("go", "run", "./signaling/cmd/tabraft", "sim", "-replay", name))
 	return nil
 }
 

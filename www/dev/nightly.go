@@ -225,7 +225,7 @@ func (r *testRun) repeat(failure string) string {
 	}
 	pattern := "."
 	if name != "" {
-		pattern = `'^` + name + `\b'` // make would expand a dollar sign
+		pattern = `"^` + name + `\b"` // make would expand a dollar sign
 	}
 	command := fmt.Sprintf("make test-nightly PKG=./%s RUN=%s SEED=%s", folder, pattern, r.seed)
 	if long := os.Getenv("TABRAFT_LONG"); long != "" {

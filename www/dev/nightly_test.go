@@ -54,7 +54,7 @@ func TestGroupRunsCompletelyOrFails(t *testing.T) {
 func TestNightlyFailureComesWithItsCommand(t *testing.T) {
 	t.Setenv("TABRAFT_LONG", "")
 	for failure, want := range map[string]string{
-		"tabraft/www/e2e TestChurn":  `make test-nightly PKG=./www/e2e RUN='^TestChurn\b' SEED=7`,
+		"tabraft/www/e2e TestChurn":  `make test-nightly PKG=./www/e2e RUN="^TestChurn\b" SEED=7`,
 		"tabraft/raft/node":          `make test-nightly PKG=./raft/node RUN=. SEED=7`,
 		"tabraft/raft FuzzA -race":   `make fuzz PKG=./raft RUN=FuzzA`,
 		"the browser tests: no such": "",

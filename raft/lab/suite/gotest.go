@@ -13,6 +13,7 @@ import (
 
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/harness/shell"
 )
 
 // The flags of `go test` with the suite:
@@ -109,7 +110,7 @@ func Test(t *testing.T, mk any) {
 		runsByTest.times[t.Name()]++
 		runsByTest.Unlock()
 	}
-	head, replay := resultOf(c, seed), fmt.Sprintf("go test -run '^%s$' -seed %d", name, seed)
+	head, replay := resultOf(c, seed), shell.Line("go", "test", "-run", name, "-seed", fmt.Sprint(seed))
 	if !c.Service {
 		head.Year = testsOf
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path"
@@ -15,6 +14,7 @@ import (
 	"tabraft/raft/lab"
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/runner"
+	"tabraft/raft/lab/harness/shell"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/lab/tool/toolchain"
@@ -110,10 +110,7 @@ func (p *Package) RaftBelow() string {
 }
 
 func (p *Package) howToTestAlone() string {
-	if isLink(p.From.top) {
-		return " `tabraft lab run` with the link alone tests the Raft."
-	}
-	return fmt.Sprintf(" `tabraft lab run %s` tests the Raft alone.", p.From.Path(p.From.Raft))
+	return " To test the Raft alone: " + shell.Line("tabraft", "lab", "run", p.From.Path(p.From.Raft))
 }
 
 // ErrNoRaftBelow means that a package is not a service on a Raft, so there is no Raft to replace with the textbook's.

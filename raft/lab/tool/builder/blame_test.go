@@ -20,7 +20,7 @@ func TestAdviceToTestTheRaftAloneNamesThatRaft(t *testing.T) {
 	for _, name := range []string{"myraft.txtar", "mine"} {
 		from, err := Locate(filepath.Join(dir, name, "kvraft"))
 		must.Succeed(t, err)
-		if advice := (&Package{From: from}).howToTestAlone(); !strings.Contains(advice, name+"` tests the Raft") {
+		if advice := (&Package{From: from}).howToTestAlone(); !strings.HasSuffix(strings.Trim(advice, `"`), name) {
 			t.Error(advice)
 		}
 	}

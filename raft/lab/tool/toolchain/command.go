@@ -89,30 +89,19 @@ func Executable(dir, name string) string {
 	return filepath.Join(dir, name)
 }
 
-// Before returns the variable assignments, such as "GO111MODULE=on ", that the user must type before a go command
-// because their own Go settings would make it fail. It returns "" if none are needed.
-func Before(ctx context.Context) string {
+// GoTestWorks reports whether the user's own go command can test a module of the lab. It cannot if it is another
+// release than the lab selects, or has settings for another project.
+func GoTestWorks(ctx context.Context) bool {
 	c := exec.CommandContext(ctx, "go", "env", "GO111MODULE", "GOOS", "GOHOSTOS", "GOARCH", "GOHOSTARCH", "GOFLAGS")
 	out, err := Output(ctx, c)
 	values := strings.Split(strings.ReplaceAll(string(out), "\r", ""), "\n")
 	if err != nil || len(values) < 6 {
-		return ""
+		return true // the user has yet to install Go
 	}
-	before, toolchain := "", choose(ctx).Toolchain
-	for _, setting := range []struct {
-		wrong bool
-		text  string
-	}{
-		{toolchain != "", "GOTOOLCHAIN=" + toolchain + " "},
-		{values[0] == "off", "GO111MODULE=on "}, {values[1] != values[2], "GOOS=" + values[2] + " "},
-		{values[3] != values[4], "GOARCH=" + values[4] + " "},
-		{strings.Contains(values[5], "-mod=vendor") || strings.Contains(values[5], "-modfile"), "GOFLAGS=-mod=readonly "},
-	} {
-		if setting.wrong {
-			before += setting.text
-		}
-	}
-	return before
+	isForThisComputer := values[1] == values[2] && values[3] == values[4]
+	usesGoMod := values[0] != "off" && !strings.Contains(values[5], "-mod=vendor") &&
+		!strings.Contains(values[5], "-modfile")
+	return choose(ctx).Toolchain == "" && isForThisComputer && usesGoMod
 }
 
 // ErrMissing is returned by Output if Go is not installed.

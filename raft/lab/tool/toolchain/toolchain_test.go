@@ -3,7 +3,6 @@ package toolchain
 import (
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -28,9 +27,8 @@ func TestUserGoSettingsAreIgnored(t *testing.T) {
 	if env := Command(t.Context(), ".").Env; !slices.Contains(env, "GOFLAGS=-buildvcs=false -trimpath "+noDWARF) {
 		t.Error(env)
 	}
-	want := "GO111MODULE=on GOOS=" + runtime.GOOS + " GOARCH=" + runtime.GOARCH + " GOFLAGS=-mod=readonly "
-	if before := Before(t.Context()); before != want {
-		t.Error(before)
+	if GoTestWorks(t.Context()) {
+		t.Error("go test would be recommended")
 	}
 }
 

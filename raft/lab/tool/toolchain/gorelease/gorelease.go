@@ -34,7 +34,7 @@ func (e *UnknownError) Error() string {
 	if e.noDownload {
 		return text + "."
 	}
-	return text + ", or put GOTOOLCHAIN=" + newest + " before the command: Go then downloads it."
+	return text + ", or set the environment variable GOTOOLCHAIN to " + newest + ": Go then downloads it."
 }
 
 // parse returns 26 and 8 for go1.26.8. It ignores what follows, such as rc1 or a list of experiments.
