@@ -121,7 +121,8 @@ func TestTURNPasswordsForClientsInARoom(t *testing.T) {
 }
 
 func TestRelayWithoutATransportIsOfferedOverTCPToo(t *testing.T) {
-	_, web := start(t, Config{ICE: []string{"turn:a:3478", "turn:b?transport=udp", "turns:c", "stun:d"}, Secret: "north"})
+	servers := []string{"turn:a:3478", "turn:b?transport=udp", "turns:c", "stun:d"}
+	_, web := start(t, Config{ICE: servers, Secret: "north"})
 	connect(t, web, Hello(tokenA, peer(1, 1))).expect(TypeWelcome)
 	given := addresses(connect(t, web, Hello(tokenA, peer(2, 1))).expect(TypeWelcome).ICE)
 	if fmt.Sprint(given) != "[turn:a:3478 turn:a:3478?transport=tcp turn:b?transport=udp turns:c stun:d]" {

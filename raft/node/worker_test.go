@@ -283,7 +283,9 @@ func TestSnapshotThatCannotBeOpenedIsTriedAgain(t *testing.T) {
 		store := c.stores[leader.id]
 		store.change(func() { store.openErr = tooMany })
 		c.start(4)
-		c.until("it reports the error", 5*time.Second, func() bool { return errors.Is(leader.Status().SnapshotErr, tooMany) })
+		c.until("it reports the error", 5*time.Second, func() bool {
+			return errors.Is(leader.Status().SnapshotErr, tooMany)
+		})
 		store.change(func() { store.openErr = nil })
 		if all := c.awaitAgreement(); len(all) != 30 || leader.Err() != nil {
 			t.Errorf("%d commands; the leader: %v", len(all), leader.Err())

@@ -244,7 +244,8 @@ func TestThreeMachinesBehindNginxAndCaddy(t *testing.T) {
 	command := strings.NewReplacer("tabraft serve", earlier+" serve", "-addr 10.0.0.1:", "-addr 10.0.0.3:")
 	shell(t, dir, command.Replace(doctest.Find(t, "-bus")))
 	eventually(t, waitTimeout, listens("10.0.0.3:8080"))
-	upgraded, old := assetsOf(t, http.DefaultClient, "http://10.0.0.1:8080/"), assetsOf(t, http.DefaultClient, "http://10.0.0.3:8080/")
+	upgraded := assetsOf(t, http.DefaultClient, "http://10.0.0.1:8080/")
+	old := assetsOf(t, http.DefaultClient, "http://10.0.0.3:8080/")
 	if slices.Equal(upgraded, old) {
 		t.Fatalf("both builds have the same assets: %q", old)
 	}

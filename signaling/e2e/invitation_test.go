@@ -29,7 +29,8 @@ func TestInvitationNamesTheAddressWithTheDefaultRoute(t *testing.T) {
 	defer answer.Body.Close()
 	var all []string
 	err = json.NewDecoder(answer.Body).Decode(&all)
-	if err != nil || slices.Index(all, "http://10.77.0.1:8080/") != 0 || !slices.Contains(all, "http://192.168.56.1:8080/") {
+	if err != nil || slices.Index(all, "http://10.77.0.1:8080/") != 0 ||
+		!slices.Contains(all, "http://192.168.56.1:8080/") {
 		t.Errorf("%q, %v", all, err)
 	}
 }

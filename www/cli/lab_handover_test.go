@@ -58,7 +58,9 @@ func (p labPart) withRaft() string { return "D" + strings.TrimPrefix(p.letter, "
 
 // pageFiles returns the page's files with correct answers for the parts with the given letters.
 func pageFiles(t *testing.T, letters string) sample.Files {
-	parts := slices.DeleteFunc(slices.Clone(labParts), func(p labPart) bool { return !strings.Contains(letters, p.letter) })
+	parts := slices.DeleteFunc(slices.Clone(labParts), func(p labPart) bool {
+		return !strings.Contains(letters, p.letter)
+	})
 	var services []string
 	for _, p := range parts[1:] {
 		services = append(services, p.folder)

@@ -125,10 +125,9 @@ func pasteAll(t *testing.T, in terminal) {
 
 // pasteOddNames checks names that have no common form. A student's archive can have them, so none may run a command.
 func pasteOddNames(t *testing.T, in terminal) {
-	const command = "mkdir ran"
 	for _, name := range []string{
-		"$(" + command + ")", "`" + command + "`", "$'; " + command + "; '", "$’; " + command + "; ’", "$ & " + command + " &",
-		"”; " + command + "; “", "\"; " + command + "; \"", "$\\'; " + command + "; \\'", "a\n" + command + "\n",
+		"$(mkdir ran)", "`mkdir ran`", "$'; mkdir ran; '", "$’; mkdir ran; ’", "$ & mkdir ran &", "”; mkdir ran; “",
+		`"; mkdir ran; "`, `$\'; mkdir ran; \'`, "a\nmkdir ran\n",
 	} {
 		out := in.paste(t, shell.Line("tabraft", "lab", "run", name))
 		if _, err := os.Stat("ran"); err == nil {

@@ -44,7 +44,8 @@ Every flag can also be set in the environment, such as TABRAFT_TLS_CERT for -tls
 1 on failure and 2 for a wrong command line. The Makefile's targets are listed by make help.
 `
 	page = regexp.MustCompile(`TABRAFT_\w+|-tls-cert|make help`).ReplaceAllString(page, "`$0`")
-	return processors.ReplaceAllString(page+describe(t, map[string]string{}), "$1(default: one per processor)") + versionSection
+	page += describe(t, map[string]string{})
+	return processors.ReplaceAllString(page, "$1(default: one per processor)") + versionSection
 }
 
 // versionSection describes the only command that has no flags, and so no help of its own.

@@ -121,14 +121,16 @@ func (o origin) unpack(content []byte, inside string) (origin, fs.FS, string, er
 	return o, files, folder, err
 }
 
-// openFolder opens the whole disk around a folder, because the folder's checkout may begin anywhere above it. It follows
-// a symbolic link if that leads into a checkout, and the folder lacks a package where the link is.
+// openFolder opens the whole disk around a folder, because the folder's checkout may begin anywhere above it. If the
+// folder lacks a package that it imports, and is a symbolic link into a checkout, it opens the link's target instead.
 func openFolder(dir string) (o origin, files fs.FS, folder string, err error) {
 	o, files, folder = diskAround(dir)
-	if target, err := filepath.EvalSymlinks(dir); err == nil && target != dir && !submission.At(files, folder).IsComplete() {
-		if o, files, folder := diskAround(target); submission.At(files, folder).Root != folder {
-			return o, files, folder, nil
-		}
+	target, err := filepath.EvalSymlinks(dir)
+	if err != nil || target == dir || submission.At(files, folder).IsComplete() {
+		return o, files, folder, nil
+	}
+	if o, files, folder := diskAround(target); submission.At(files, folder).Root != folder {
+		return o, files, folder, nil
 	}
 	return o, files, folder, nil
 }

@@ -36,7 +36,8 @@ func TestServiceOfThePageRunsOnItsOwnRaft(t *testing.T) {
 // As in the courses since 2025, the student has added to raftapi, and the service uses a constant of the tester.
 func TestImportedServiceFitsItsCourseAgain(t *testing.T) {
 	tier.Lab(t)
-	const api = "package raftapi\n\ntype Raft interface{ GetState() (int, bool) }\n\ntype ApplyMsg struct{ Command any }\n"
+	const api = "package raftapi\n\ntype Raft interface{ GetState() (int, bool) }\n\n" +
+		"type ApplyMsg struct{ Command any }\n"
 	given := sample.Files{
 		"src/raftapi/raftapi.go": api,
 		"src/kvraft/test.go":     "package kvraft\n\nimport _ \"testing\"\n\nconst Gid = 0\n",
@@ -45,7 +46,8 @@ func TestImportedServiceFitsItsCourseAgain(t *testing.T) {
 	maps.Copy(clean, given)
 	maps.Copy(solved, given)
 	solved["src/raftapi/raftapi.go"] += "\nconst Added = 1\n"
-	solved["src/kvraft/more.go"] = "package kvraft\n\nimport \"example.edu/ds/raftapi\"\n\nvar _ = raftapi.Added + Gid\n"
+	solved["src/kvraft/more.go"] = "package kvraft\n\nimport \"example.edu/ds/raftapi\"\n\n" +
+		"var _ = raftapi.Added + Gid\n"
 	imported := filepath.Join(t.TempDir(), "mine")
 	_, err := builder.NewFrom(t.Context(), imported, filepath.Join(solved.Write(t), "src", "kvraft"))
 	must.Succeed(t, err)

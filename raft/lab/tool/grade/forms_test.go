@@ -59,7 +59,8 @@ func newerPartE(t *testing.T) (starter, solved sample.Files) {
 	for _, name := range []string{"kvraft1/server.go", "kvraft1/client.go", "kvraft1/rsm/rsm.go"} {
 		text, err := os.ReadFile(filepath.Join("..", "..", "skeleton", name))
 		must.Succeed(t, err)
-		starter[name], solved[name] = imports.Replace(string(text)), imports.Replace(lab.Texts(lab.Services, "service")[name])
+		starter[name] = imports.Replace(string(text))
+		solved[name] = imports.Replace(lab.Texts(lab.Services, "service")[name])
 	}
 	return starter, solved
 }
@@ -87,11 +88,17 @@ func TestWorkInAnotherFormOrLayoutGetsNoZero(t *testing.T) {
 		"only its rsm, and open gaps": {
 			course.KVRaft, together(raft, starter, only(solved, "kvraft1/rsm"), openGaps), "-example kvraft1 writes",
 		},
-		"both forms":               {course.KVRaft, together(withE, solved), "graded: kvraft; kvraft1, which is this lab"},
+		"both forms": {
+			course.KVRaft, together(withE, solved), "graded: kvraft; kvraft1, which is this lab",
+		},
+		"an rsm alone": {
+			course.KVRaft1, together(raft, only(solved, "kvraft1/rsm")), "no grade: kvraft1/rsm/rsm.go",
+		},
+		"shard groups alone": {
+			course.Shards, together(raft, only(withF, "shardkv1/shardgrp")), "no grade: shardkv1/",
+		},
 		"shards of the other form": {course.ShardKV, withF, "-example shardkv1 writes"},
-		"an rsm alone":             {course.KVRaft1, together(raft, only(solved, "kvraft1/rsm")), "no grade: kvraft1/rsm/rsm.go"},
-		"shard groups alone":       {course.Shards, together(raft, only(withF, "shardkv1/shardgrp")), "no grade: shardkv1/"},
-		"a service alone":          {course.KVRaft, only(withE, "kvraft/"), "no grade: it imports myraft, which is not"},
+		"a service alone":          {course.KVRaft, only(withE, "kvraft/"), "no grade: it imports myraft"},
 		"all files in one folder":  {course.KVRaft, flat, "no grade: the files of a Raft and of a service"},
 		"the same, graded as Raft": {"", flat, "no grade: the files of a Raft and of a service"},
 		"two folders of a checkout": {
@@ -134,10 +141,10 @@ func TestPagesRaftThatDoesNotFitTheCourseGetsNoZero(t *testing.T) {
 	points, err := ParsePoints(c, []byte("runs 1\n1A 1\n"))
 	must.Succeed(t, err)
 	const head = "package raft\n\nimport _ \"tabraft/raft/lab/raftapi\"\n"
-	dir := sample.Files{
-		"broken.txtar":  submission.Save(together(sample.Page(t, root), files{"more.go": head + "\nvar _ int = \"\"\n"})),
-		"correct.txtar": submission.Save(together(sample.Page(t, root), files{"more.go": head})),
-	}.Write(t)
+	export := func(more string) string {
+		return submission.Save(together(sample.Page(t, root), files{"more.go": head + more}))
+	}
+	dir := sample.Files{"broken.txtar": export("\nvar _ int = \"\"\n"), "correct.txtar": export("")}.Write(t)
 	o := Options{Points: points, Folder: filepath.Join(dir, OutFolder), Host: os.Args[:1]}
 	all, err := Grade(t.Context(), found(t, dir), o)
 	must.Succeed(t, err)

@@ -203,8 +203,8 @@ func TestImportOfFilesThatDoNotParse(t *testing.T) {
 	if err != nil || !strings.Contains(w.Files["raft.go"], "func broken( {") {
 		t.Errorf("%+v, %v", w, err)
 	}
-	if _, err := importAt(unpack(t, "-- main.go --\npackage main\n\nimport \"labrpc\"\n"), ".", "myraft"); !errors.Is(err,
-		ErrNoRaft) {
+	program := unpack(t, "-- main.go --\npackage main\n\nimport \"labrpc\"\n")
+	if _, err := importAt(program, ".", "myraft"); !errors.Is(err, ErrNoRaft) {
 		t.Error(err)
 	}
 }
@@ -336,7 +336,8 @@ func StartServer(servers []*labrpc.ClientEnd, me int, persister *raft.Persister,
 		w, err := importAt(files, "src/shardkv", "mine")
 		must.Succeed(t, err)
 		parts := partsIn(w, "mine")
-		if len(parts) != 2 || parts[0].Kind != course.ShardCtrler || !strings.HasPrefix(parts[0].Import, "mine/shard") ||
+		if len(parts) != 2 || parts[0].Kind != course.ShardCtrler ||
+			!strings.HasPrefix(parts[0].Import, "mine/shard") ||
 			parts[1].Kind != course.ShardKV || parts[1].Import != "mine" {
 			t.Errorf("%+v", parts)
 		}

@@ -19,7 +19,8 @@ func raftAt(folder string, imports ...string) string {
 
 func serviceAt(folder string, imports ...string) string {
 	return packageText(folder+"/server.go", "kvraft", imports) +
-		"func (*KVServer) Get(args, reply *int) { *reply = 1 }\n\nfunc MakeClerk() {}\n\nfunc StartKVServer(me int) {}\n"
+		"func (*KVServer) Get(args, reply *int) { *reply = 1 }\n\n" +
+		"func MakeClerk() {}\n\nfunc StartKVServer(me int) {}\n"
 }
 
 func packageText(file, name string, imports []string) string {
@@ -98,7 +99,9 @@ func TestImportNamesEachPartThatItLeavesOut(t *testing.T) {
 	must.Succeed(t, err)
 	forEditor, err := found.ImportForEditor("mine")
 	must.Succeed(t, err)
-	for want, w := range map[string]*Work{"src/earlier src/kvsrv": forPage, "src/earlier src/kvraft src/kvsrv": forEditor} {
+	for want, w := range map[string]*Work{
+		"src/earlier src/kvsrv": forPage, "src/earlier src/kvraft src/kvsrv": forEditor,
+	} {
 		named := slices.DeleteFunc(strings.Fields(strings.Join(w.Advice, " ")), func(word string) bool {
 			return !strings.HasPrefix(word, "src/")
 		})
