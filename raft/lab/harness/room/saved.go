@@ -19,6 +19,8 @@ type saved struct {
 	saving          sync.Mutex // held while the underlying Store saves
 	state, snapshot []byte
 	configs         []byte
+	// isDurable is set once the Store has confirmed the fields above. Data that was only loaded may not be flushed yet.
+	isDurable bool
 
 	// These statistics have their own lock, so that a digest never waits for a save.
 	mu    sync.Mutex
@@ -52,12 +54,15 @@ func (s *saved) open(store tester.Store, state, snapshot []byte) error {
 	return nil
 }
 
-// Save implements tester.Store.
+// Save implements tester.Store. It skips a state that is durable already, because many Rafts save at every heartbeat,
+// and a slow disk could not keep up with that.
 func (s *saved) Save(state, snapshot []byte) {
 	s.saving.Lock()
 	defer s.saving.Unlock()
-	s.state, s.snapshot = bytes.Clone(state), bytes.Clone(snapshot)
-	s.save()
+	if !s.isDurable || !bytes.Equal(state, s.state) || !bytes.Equal(snapshot, s.snapshot) {
+		s.state, s.snapshot = bytes.Clone(state), bytes.Clone(snapshot)
+		s.save()
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.saves++
@@ -78,7 +83,9 @@ func (s *saved) save() {
 	s.mu.Lock()
 	s.began = time.Now()
 	s.mu.Unlock()
+	s.isDurable = false
 	s.store.Save(s.state, append(append(all, s.configs...), s.snapshot...))
+	s.isDurable = true
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	took := time.Since(s.began)

@@ -3,6 +3,7 @@ package room
 import (
 	"context"
 	"errors"
+	"runtime"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -46,8 +47,8 @@ func (rf *loneLeader) Start(command any) (int, int, bool) {
 		rf.persister.Save(nil, nil)
 		time.Sleep(time.Minute)
 	default:
-		for range 30 {
-			rf.persister.Save(nil, nil)
+		for i := range byte(30) {
+			rf.persister.Save([]byte{i}, nil)
 		}
 	}
 	return 1, rf.term, true
@@ -114,4 +115,83 @@ func TestStartIsBlamedOnlyIfItRefusesWithinOneTermAsLeader(t *testing.T) {
 		}
 		return false
 	})
+}
+
+// storeFunc is a Store that calls a function for each save.
+type storeFunc func()
+
+func (f storeFunc) Save(_, _ []byte) { f() }
+
+func TestOnlyChangedBytesAreWritten(t *testing.T) {
+	var s saved
+	writes := 0
+	must.Succeed(t, s.open(storeFunc(func() { writes++ }), []byte("a"), nil))
+	for i, c := range []struct {
+		state, snapshot string
+		writes          int
+	}{
+		{"a", "", 1}, // the previous incarnation may have written these bytes without flushing them
+		{"a", "", 1},
+		{"b", "", 2},
+		{"a", "", 3},
+		{"a", "b", 4},
+		{"a", "b", 4},
+		{"ab", "", 5},
+		{"", "", 6},
+		{"", "", 6},
+	} {
+		state := []byte(c.state)
+		s.Save(state, []byte(c.snapshot))
+		clear(state) // the caller may reuse its buffer
+		if saves, _, _ := s.stats(); writes != c.writes || saves != i+1 {
+			t.Fatalf("after save %d of %+v, there are %d writes and %d saves", i+1, c, writes, saves)
+		}
+	}
+}
+
+func TestSaveWaitsForAnEqualSaveThatIsUnderWay(t *testing.T) {
+	var s saved
+	var isDurable atomic.Bool
+	wasDurable := make(chan bool, 1)
+	must.Succeed(t, s.open(storeFunc(func() {
+		if isDurable.Load() {
+			t.Error("the equal save is written again")
+			return
+		}
+		go func() {
+			s.Save([]byte("a"), nil)
+			wasDurable <- isDurable.Load()
+		}()
+		for range 10_000 { // lets the second save get as far as it can
+			runtime.Gosched()
+		}
+		isDurable.Store(true)
+	}), nil, nil))
+	s.Save([]byte("a"), nil)
+	if !<-wasDurable {
+		t.Error("Save has returned before its state was durable")
+	}
+}
+
+// After a failed save, the disk may have either the old or the new state.
+func TestSaveAfterAFailedOneIsWritten(t *testing.T) {
+	for _, state := range []string{"old", "new"} {
+		var s saved
+		writes := 0
+		must.Succeed(t, s.open(storeFunc(func() {
+			writes++
+			if writes == 2 {
+				panic("the disk is full")
+			}
+		}), nil, nil))
+		s.Save([]byte("old"), nil)
+		func() {
+			defer func() { _ = recover() }()
+			s.Save([]byte("new"), nil)
+		}()
+		s.Save([]byte(state), nil)
+		if writes != 3 {
+			t.Errorf("the %s state is not written", state)
+		}
+	}
 }
