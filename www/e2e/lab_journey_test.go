@@ -14,8 +14,8 @@ import (
 )
 
 // A student takes the tour and lesson 1, and solves gap 1. Then the student goes from the skeleton through parts A and
-// B, looks at the other parts on the way, runs the Raft in three tabs, closes its leader, and hands in the service.
-// Everything is done with the mouse and the keyboard, and only the first page's address is typed.
+// B, looks at the other parts on the way, takes the Raft through the room's tour before and after it persists, and
+// hands in the service. Everything is done with the mouse and the keyboard, and only the first page's address is typed.
 func TestJourneyOfAStudent(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -30,7 +30,8 @@ func TestJourneyOfAStudent(t *testing.T) {
 	wantShown(t, tb, true, besidesTheGap...)
 
 	// The first draft has a field that Go does not send.
-	raft := raftWithoutPersistence(t)
+	persisting := raftInOneFile(t)
+	raft := strings.Replace(persisting, "rf.persister.Save(buf.Bytes(), rf.snapshot)", "", 1)
 	tb.pasteIntoEditor(strings.ReplaceAll(raft, "VoteGranted", "voteGranted"))
 	tb.pressCtrlEnter()
 	waitText(t, tb, "lab-test:not([hidden]) .verdict", "voteGranted of RequestVoteReply starts with a lower-case",
@@ -51,7 +52,12 @@ func TestJourneyOfAStudent(t *testing.T) {
 	tb.clickText(".parts .segments button", "Part B")
 	tb.clickText("lab-tests .start button.run", "Run")
 	inTabs := tb.waitClickable(".in-tabs button", "Run it in tabs")
-	closeLeaderOfOwnRaft(t, tb.clickToOpen(inTabs))
+	followRoomWithoutPersistence(t, tb.clickToOpen(inTabs))
+
+	tb.front()
+	tb.pasteIntoEditor(persisting)
+	tb.clickText("header summary", "More")
+	followRoomWithPersistence(t, tb.clickToOpen(tb.waitClickable("header button", "Run it in tabs")))
 
 	// The service's Clerk does not fail over yet, and the page shows where to go on.
 	tb.front()
@@ -86,39 +92,98 @@ func checkReadOnOwnRaft(t *testing.T, tb *tab, raft string) {
 
 const (
 	roomBanner = "section.trouble"
+	bannerStep = "section.trouble .notice-line > :first-child"
 	roomButton = "section.trouble button.primary"
 )
 
-// closeLeaderOfOwnRaft does what a room's banner asks for: it opens a tab for each server, writes, closes the leader's
-// tab, and reopens it. The tabs come first, because this Raft persists nothing.
-func closeLeaderOfOwnRaft(t *testing.T, host *tab) {
+// followRoomWithoutPersistence does what a room's banner asks for. The tabs come before the first command, because a
+// server that moves forgets its log.
+func followRoomWithoutPersistence(t *testing.T, host *tab) {
 	host.front()
 	waitText(t, host, roomBanner, "is the leader of term", labBuildTimeout)
 	waitText(t, host, "h1", "Your Raft", loadTimeout)
 	wantSteadyRows(t, host)
-
-	tabs := []*tab{host}
-	for _, seat := range []string{"S1", "S2"} {
-		from := tabs[len(tabs)-1]
-		moved := from.clickToOpen(from.waitClickable(roomButton, "Open a tab for "+seat))
-		moved.front()
-		for _, words := range []string{seat, "restarted without having persisted anything", "Part C"} {
-			waitText(t, moved, roomBanner, words, labBuildTimeout)
-		}
-		tabs = append(tabs, moved)
-	}
+	tabs := openTabForEachServer(t, host)
 	last := tabs[2]
+	if text := waitText(t, last, roomBanner, "Send a command", labBuildTimeout); contains(text, "persisted") {
+		t.Errorf("the banner reports its own instruction: %s", text)
+	}
 	last.clickText(roomButton, "Send a command")
 	last.repeatUntilDrawn("hello")
 	waitTrue(t, last, "no check mark for a command that was only accepted", loadTimeout, `getComputedStyle(
 		document.querySelector("tabraft-console [data-kind=done] .answer"), "::before").content === "none"`)
 	wantReadable(t, last, "own Raft in tabs")
+	tabs = loseAndRegainLeader(t, tabs)
+	forwardCommand(t, tabs)
+	for _, tb := range tabs {
+		tb.close()
+	}
+}
 
+// followRoomWithPersistence does the same for a Raft whose log moves with its server.
+func followRoomWithPersistence(t *testing.T, host *tab) {
+	host.front()
+	host.clickText(roomButton, "Send a command")
+	host.repeatUntilDrawn("hello")
+	for _, tb := range loseAndRegainLeader(t, openTabForEachServer(t, host)) {
+		tb.close()
+	}
+}
+
+func openTabForEachServer(t *testing.T, host *tab) []*tab {
+	tabs := []*tab{host}
+	for _, seat := range []string{"S1", "S2"} {
+		from := tabs[len(tabs)-1]
+		waitText(t, from, bannerStep, "Give each server a tab", labBuildTimeout)
+		tabs = append(tabs, from.openRoomTab("Open a tab for "+seat))
+	}
+	return tabs
+}
+
+// openRoomTab presses the banner's button, and returns the new tab once its server runs.
+func (tb *tab) openRoomTab(label string) *tab {
+	opened := tb.clickToOpen(tb.waitClickable(roomButton, label))
+	opened.front()
+	waitFor(tb.t, "the new tab's server", labBuildTimeout, func() error {
+		_, err := opened.labRaft()
+		return err
+	})
+	return opened
+}
+
+// loseAndRegainLeader closes the leader's tab, commits a command without it, and reopens it. It returns the open tabs.
+func loseAndRegainLeader(t *testing.T, tabs []*tab) []*tab {
+	tabs = closeLeader(t, tabs)
+	survivor := tabs[0]
+	if text := waitText(t, survivor, roomBanner, "Send another command", labRunTimeout); contains(text, "enough") {
+		t.Errorf("before two servers have committed anything, the banner says: %s", text)
+	}
+	waitText(t, survivor, roomBanner, "“hello” has survived", labRunTimeout)
+	survivor.clickText(roomButton, "Send another command")
+	survivor.repeatUntil("world", `document.querySelector("section.trouble").textContent.includes("enough to commit")`)
+	waitText(t, survivor, bannerStep, "Reopen S", labRunTimeout)
+	waitTrue(t, survivor, "the closed server to lack the command", loadTimeout,
+		`!!document.querySelector('cluster-ring [data-role="down"] [data-mark="missing"]')`)
+	wantReadable(t, survivor, "own Raft without its leader")
+
+	reopened := survivor.openRoomTab("Reopen S")
+	reopened.repeatUntilDrawn("world")
+	tabs = append(tabs, reopened)
+	for _, tb := range tabs {
+		tb.front()
+		waitText(t, tb, bannerStep, "Go on in the lab", labRunTimeout)
+	}
+	return tabs
+}
+
+// closeLeader closes the tab that asks for it, and returns the others, of which the first is in front. On a busy
+// machine that tab may just have lost its office. The banner then asks to reopen it, and to close the new leader.
+func closeLeader(t *testing.T, tabs []*tab) []*tab {
 	var leader *tab
 	waitFor(t, "a tab that asks to be closed", labRunTimeout, func() error {
 		for _, leader = range tabs {
 			leader.front()
-			if text, _ := leader.text(roomBanner); contains(text, "Close this tab") {
+			if text, _ := leader.text(bannerStep); contains(text, "Close this tab") {
 				return nil
 			}
 		}
@@ -128,22 +193,13 @@ func closeLeaderOfOwnRaft(t *testing.T, host *tab) {
 	tabs = except(tabs, leader)
 	survivor := tabs[0]
 	survivor.front()
-	for _, words := range []string{"2 of 3 servers running", "leads the majority", "“hello” has survived"} {
-		waitText(t, survivor, roomBanner, words, labRunTimeout)
+	waitText(t, survivor, "cluster-ring", "away", labRunTimeout)
+	var wasLeader bool
+	survivor.eval(`room.state().seats.some(({ up, digest }) => !up && digest.raft.leader)`, &wasLeader)
+	if wasLeader {
+		return tabs
 	}
-	waitText(t, survivor, "cluster-ring", "away", loadTimeout)
-	wantReadable(t, survivor, "own Raft without its leader")
-
-	reopened := survivor.clickToOpen(survivor.waitClickable(roomButton, "Reopen S"))
-	reopened.front()
-	waitText(t, reopened, roomBanner, "is the leader of term", labBuildTimeout)
-	reopened.repeatUntilDrawn("hello")
-	waitText(t, reopened, roomBanner, "go on in the lab", labRunTimeout)
-	tabs = append(tabs, reopened)
-	forwardCommand(t, tabs)
-	for _, tb := range tabs {
-		tb.close()
-	}
+	return closeLeader(t, append(tabs, survivor.openRoomTab("Reopen S")))
 }
 
 // forwardCommand types a command in the tab of a follower.
@@ -200,24 +256,31 @@ func wantSteadyRows(t *testing.T, tb *tab) {
 	}
 }
 
-// repeatUntilDrawn waits until a lab room's ring shows a command as committed at all three servers. On a busy machine
-// an election can reject or lose it, and a student would then type it again.
+// repeatUntilDrawn waits until a lab room's ring shows a command as committed at all three servers.
 func (tb *tab) repeatUntilDrawn(command string) {
 	tb.t.Helper()
-	drawn := fmt.Sprintf(`(async () => {
-		const count = () => [...document.querySelectorAll("cluster-ring .server")].filter((server) =>
-			[...server.querySelectorAll('.command[data-mark="committed"]')].some((c) => c.textContent.includes(%q))).length;
-		for (let i = 0; i < 50 && count() < 3; i++) await new Promise((next) => setTimeout(next, 100));
-		return count();
-	})()`, command)
-	waitFor(tb.t, command+" beside the servers", labRunTimeout, func() error {
-		var got int
-		if err := tb.tryEval(drawn, &got); err != nil || got == 3 {
+	tb.repeatUntil(command, fmt.Sprintf(`[...document.querySelectorAll("cluster-ring .server")].filter((server) =>
+		[...server.querySelectorAll('[data-mark="committed"]')].some((c) => c.textContent.includes(%q))).length === 3`,
+		command))
+}
+
+// repeatUntil waits until a command has made a JavaScript condition true. On a busy machine an election can reject or
+// lose the command, and a student would then type it again.
+func (tb *tab) repeatUntil(command, condition string) {
+	tb.t.Helper()
+	holdsSoon := fmt.Sprintf(`(async () => {
+		const holds = () => %s;
+		for (let i = 0; i < 50 && !holds(); i++) await new Promise((next) => setTimeout(next, 100));
+		return holds();
+	})()`, condition)
+	waitFor(tb.t, "the effect of "+command, labRunTimeout, func() error {
+		var holds bool
+		if err := tb.tryEval(holdsSoon, &holds); err != nil || holds {
 			return err
 		}
 		tb.click("#command")
 		tb.press(command + kb.Enter)
-		return fmt.Errorf("it is beside %d", got)
+		return fmt.Errorf("this is false: %s", condition)
 	})
 }
 
@@ -237,9 +300,9 @@ func (tb *tab) pasteIntoEditor(text string) {
 	mustCall(tb, input.InsertText, input.InsertTextParams{Text: text})
 }
 
-// raftWithoutPersistence returns the textbook's Raft as the skeleton's one file, as it is before part C.
-func raftWithoutPersistence(t *testing.T) string {
-	files := textbookWith(t, "persist.go", "rf.persister.Save(buf.Bytes(), rf.snapshot)", "")
+// raftInOneFile returns the textbook's Raft as the skeleton's one file.
+func raftInOneFile(t *testing.T) string {
+	files := goFiles(t, textbook)
 	delete(files, "persister.go")
 	head := regexp.MustCompile(`(?s)^.*?package textbook\n(\s*import (\(.*?\)|"[^"]*"))?`)
 	imports, body := map[string]string{}, ""

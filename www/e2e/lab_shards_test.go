@@ -21,7 +21,7 @@ func TestShardsInTabs(t *testing.T) {
 			t.Errorf("%s: %v", script, err)
 		}
 	}
-	waitText(t, first, "section.trouble", "Group 2 has no shards yet", labBuildTimeout)
+	waitText(t, first, "section.trouble", "Add group 2, which has no shards yet", labBuildTimeout)
 	ask(`room.ask("put x 1")`)
 	first.labPress("section.trouble", "Add group 2")
 	waitText(t, first, answers, "group 2 has joined", labBuildTimeout)

@@ -194,6 +194,8 @@ func (t *tab) handlePage(message js.Value) {
 		}
 	case "cut":
 		t.room.Cut(message.Index(1).Int(), message.Index(2).Int(), message.Index(3).Bool())
+	case "stage":
+		t.room.SetStage(uint64(message.Index(1).Float()), message.Index(2).Int())
 	case "forward":
 		t.room.ForwardCommand(message.Index(3).Int(), message.Index(1).Int(), message.Index(2).String())
 	case "begin":

@@ -49,6 +49,8 @@ type Digest struct {
 	Trouble string       `json:"trouble"`
 	// Extra is set if the server has no tab of its own, but runs in another server's.
 	Extra bool `json:"extra,omitempty"`
+	// Stage is how far the seat's page has seen the room's tour get with this program: see www/src/lab/room/tour.ts.
+	Stage int `json:"stage,omitempty"`
 }
 
 // A Room is one seat's view of a lab room. Its methods do not block.
@@ -108,6 +110,15 @@ func (r *Room) SetStatus(digest, trouble string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.own.Raft, r.own.Trouble = d, trouble
+}
+
+// SetStage records the stage of the tour that a program has reached, unless the room has switched to another program.
+func (r *Room) SetStage(program uint64, stage int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if program == r.own.Program.Number {
+		r.own.Stage = stage
+	}
 }
 
 // Forward sends a frame from the local server to another seat.

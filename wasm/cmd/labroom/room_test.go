@@ -307,3 +307,23 @@ func TestAnswerToAForwardedCommandReachesOnlyItsSender(t *testing.T) {
 		}
 	})
 }
+
+func TestStageReachesOtherTabsAndEndsWithItsProgram(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tabs := openTabs(t, 2, 0)
+		seen := func() int {
+			runFor(time.Second, tabs...)
+			return tabs[1].View().Seats[0].Digest.Stage
+		}
+		must.Succeed(t, tabs[0].Offer(1, []byte("first")))
+		tabs[0].SetStage(1, 2)
+		if got := seen(); got != 2 {
+			t.Errorf("the other tab sees stage %d", got)
+		}
+		must.Succeed(t, tabs[0].Offer(2, []byte("second")))
+		tabs[0].SetStage(1, 2) // the page has not heard of the new program yet
+		if got := seen(); got != 0 {
+			t.Errorf("the new program begins at stage %d", got)
+		}
+	})
+}

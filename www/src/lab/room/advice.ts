@@ -1,18 +1,26 @@
-// The banner of a lab room: what the cluster is doing now, and the one thing to try next. Every statement is computed
+// The banner of a lab room: the one thing to try next, and what the cluster is doing now. Every statement is computed
 // from the reported state of the servers.
 
 import { count, duration } from "../../ui/labels";
 import type { RoomState } from "./api";
-import { commandsOf } from "./commands";
+import { appliedCommands, commandsOf } from "./commands";
 import { crashedByUser } from "./labels";
 import type { RoomModel, Status } from "./model";
 import { type Group, raftOf } from "./quorum";
 import { pendingText } from "./pending";
 import type { Sharding } from "./sharding";
+import { closedLeader, lagging, stages } from "./tour";
 
 export interface Advice extends Status {
+  /** What to do next, in one sentence. It comes before `text`. */
+  step?: string;
   /** The page's primary action. */
-  action?: { label: string; run: () => void };
+  action?: Action;
+}
+
+interface Action {
+  label: string;
+  run: () => void;
 }
 
 export function advise(model: RoomModel): Advice {
@@ -23,8 +31,9 @@ export function advise(model: RoomModel): Advice {
   if (starting) return { details, ...starting };
   const hanging = hangingAdvice(model, state);
   if (hanging) return { details, ...hanging };
-  const fault = faultAdvice(model, state),
-    pending = pendingText(model, state, Date.now()),
+  const pending = pendingText(model, state, Date.now()),
+    fault = faultAdvice(model, state, pending !== ""),
+    restarts = restartText(model),
     disk = slowDiskText(model, state);
   // An experiment is suggested only while the student's program keeps up with the last one.
   const {
@@ -33,9 +42,9 @@ export function advise(model: RoomModel): Advice {
     remarks = "",
     ...advice
   }: Situation = fault ?? (pending ? { text: "" } : withoutFault(model, state));
-  const isAlarming = pending !== "" || disk !== "" || model.events.behind.length > 0;
+  const isAlarming = pending !== "" || disk !== "" || restarts !== "";
   const ordered = model.events.latestFirst({
-    restart: restartText(model),
+    restart: restarts,
     pending,
     disk,
     ...(fault ? { fault: text, election: lead } : { election: text }),
@@ -59,13 +68,13 @@ function hangingAdvice(model: RoomModel, state: RoomState): Advice | undefined {
   return { text, tone: "failed" };
 }
 
-/** Says which servers have lost their state in a restart, or returns "". */
-function restartText({ events: { behind, recovered } }: RoomModel): string {
-  const restarted = "restarted without having persisted anything";
-  const forgot = "forgot everything: term, vote and log";
-  if (behind.length > 0) return `${servers(behind)} ${restarted}, and so ${forgot}. Part C of the lab fixes this.`;
-  if (recovered.length === 0) return "";
-  return `${servers(recovered)} ${restarted}, and then caught up. Part C of the lab adds persistence.`;
+/** Says which servers have lost commands in a restart, or returns "". The tour's own restart is not an incident. */
+function restartText({ events: { behind }, tour }: RoomModel): string {
+  if (behind.length === 0 || tour.stage === stages.missed) return "";
+  return (
+    `${servers(behind)} restarted without having persisted anything, and so forgot everything: term, vote and log. ` +
+    "Part C of the lab fixes this."
+  );
 }
 
 /** Says on which servers Save is slow, or returns "". */
@@ -109,8 +118,9 @@ function startupAdvice(model: RoomModel, state: RoomState): Advice | undefined {
   );
   if (starting.length === 0) return undefined;
   // A server that waits for a slow disk can miss so many keepalives that it seems to be gone.
-  const disk = slowDiskText(model, state);
-  if (disk) return { text: `${disk} ${servers(starting)} ${are(starting)} not responding.`, tone: "warning" };
+  const disk = slowDiskText(model, state),
+    hasRun = starting.some((seat) => model.seats[seat]!.digest?.raft);
+  if (disk && hasRun) return { text: `${disk} ${servers(starting)} ${are(starting)} not responding.`, tone: "warning" };
   return { text: `Starting ${servers(starting)}…` };
 }
 
@@ -119,14 +129,14 @@ function restart(model: RoomModel, stopped: readonly number[]): Pick<Advice, "ac
   const seat = stopped.find((seat) => model.canRestart(seat)) ?? stopped.find((seat) => !model.seats[seat]?.up);
   if (seat === undefined) return {};
   if (model.local(seat)) return { action: { label: `Restart S${seat}`, run: () => model.restart(seat) } };
-  return openTab(model, model.lastKnown[seat] ? `Reopen S${seat}` : `Open a tab for S${seat}`, seat);
+  return { action: openTab(model, model.lastKnown[seat] ? `Reopen S${seat}` : `Open a tab for S${seat}`, seat) };
 }
 
 /**
  * Returns the banner's advice about crashes and partitions. A group without a majority is reported before a group that
  * has only lost a server.
  */
-function faultAdvice(model: RoomModel, state: RoomState): Situation | undefined {
+function faultAdvice(model: RoomModel, state: RoomState, isPending: boolean): Situation | undefined {
   const { groups, sharding } = model,
     stoppedIn = ({ seats, running }: Group) => seats.filter((seat) => !running.includes(seat));
   const group =
@@ -170,12 +180,50 @@ function faultAdvice(model: RoomModel, state: RoomState): Situation | undefined 
       : `S${leader} leads the majority in term ${raftOf(state, leader)!.term}.`;
   if (isolated.length > 0)
     return { text: `${servers(isolated)} ${are(isolated)} cut off.`, lead, remarks, tone: "warning", ...heal };
-  return {
-    text: `${size}, which is enough.`,
-    lead,
-    remarks: sentences(!sharding && survivalText(model, state, stopped[0]!), remarks, unreachableReason(model, state)),
-    ...restart(model, stopped),
-  };
+  if (sharding) {
+    const reason = unreachableReason(model, state);
+    return { text: `${size}.`, lead, remarks: sentences(remarks, reason), ...bringBack(model, stopped) };
+  }
+  return { lead, ...withoutServers(model, state, stopped, isPending) };
+}
+
+/** Continues the tour while a minority is stopped. The others commit a command before the old leader returns. */
+function withoutServers(model: RoomModel, state: RoomState, stopped: number[], isPending: boolean): Situation {
+  const { seats, running, leader } = model.groups[0]!,
+    { stage, committed } = model.tour,
+    closed = closedLeader(model),
+    lacking = `${servers(stopped)} ${stopped.length === 1 ? "lacks" : "lack"}`;
+  const text = committed
+    ? `The ${running.length} running servers were enough to commit “${committed}”, which ${lacking}.`
+    : `Only ${running.length} of ${seats.length} servers are running.`;
+  const survival = !committed && survivalText(model, state, closed ?? stopped[0]!);
+  if (stage !== stages.begun || closed === undefined)
+    return { text, remarks: sentences(survival, unreachableReason(model, state)), ...bringBack(model, stopped) };
+  if (leader < 0)
+    return { step: "Wait for an election.", text, remarks: "If nobody wins, the tests of part A can show why." };
+  if (isPending) return { text };
+  const action = nextCommand(model, state),
+    step = `${action.label}, to see whether the others can commit it without S${closed}.`;
+  return { step, action, text, remarks: sentences(survival) };
+}
+
+/** Returns the step that brings back one of the stopped servers. */
+function bringBack(model: RoomModel, stopped: readonly number[]): Pick<Advice, "step" | "action"> {
+  const { action } = restart(model, stopped),
+    crashed = stopped.find((seat) => model.seats[seat]!.digest?.trouble);
+  if (action) return { step: `${action.label}${model.tour.committed && ", so that it can catch up"}.`, action };
+  return { step: crashed === undefined ? `Wait for ${servers(stopped)} to start.` : `Restart S${crashed} in its tab.` };
+}
+
+/** Returns the action that writes. Its command differs from the last one, so that the picture tells them apart. */
+function nextCommand(model: RoomModel, state: RoomState): Action {
+  const recent = appliedCommands(model, state).map(({ text }) => text);
+  if (model.hasDatabase) {
+    if (recent.length === 0) return enter(model, "Write a key", "put x 1");
+    return enter(model, "Write another key", recent.includes("y = 2") ? "put y 3" : "put y 2");
+  }
+  if (recent.length === 0) return enter(model, "Send a command", "hello");
+  return enter(model, "Send another command", recent.at(-1) === "world" ? "again" : "world");
 }
 
 /** Names the newest command that a stopped server had applied, if the present leader has applied it too. */
@@ -207,44 +255,45 @@ function unreachableReason({ parts, seats }: RoomModel, { beyond, signaling }: R
   return !signaling && "The signaling server is not responding.";
 }
 
-function withoutFault(model: RoomModel, state: RoomState): Advice {
-  const step = nextStep(model, state);
-  if (!model.unstable || model.slowSavers.length > 0) return step;
-  const text =
+function withoutFault(model: RoomModel, state: RoomState): Situation {
+  const next: Situation = model.sharding ? nextWithShards(model, model.sharding) : nextStep(model, state);
+  if (!model.unstable || model.slowSavers.length > 0) return next;
+  const remarks =
     "Terms keep rising because heartbeats arrive after the election timeout. " +
     "Either this computer is overloaded, or the Raft sends too few heartbeats.";
-  return { ...step, text: `${step.text} ${text}`, tone: "warning" };
+  return { ...next, remarks, tone: "warning" };
 }
 
-/** Leads through the story of the first page: write, give each server a tab, and close the leader's. */
+/** Returns the tour's step while all servers run: write, give each server a tab, close the leader's, or catch up. */
 function nextStep(model: RoomModel, state: RoomState): Advice {
-  const { sharding, groups } = model;
-  if (sharding) return nextWithShards(model, sharding);
-  if (groups[0]!.leader < 0) return { text: "All servers are running. There is no leader yet." };
-  const { leader } = groups[0]!,
-    raft = raftOf(state, leader)!,
-    text = `S${leader} is the leader of term ${raft.term}.`;
-  const isEmpty = raft.database ? raft.database.keys === 0 : raft.index === 0,
-    extra = model.seats.findIndex(({ digest }) => digest?.extra);
+  const { leader } = model.groups[0]!,
+    raft = raftOf(state, leader),
+    text = raft ? `S${leader} is the leader of term ${raft.term}.` : "All servers are running. There is no leader yet.",
+    newest = appliedCommands(model, state).at(-1);
+  if (model.tour.stage === stages.caughtUp) {
+    const result = "Your code has replaced a leader, committed without it, and brought it up to date.";
+    return { step: "Go on in the lab's tab, or try faults of your own.", text: `${result} ${text}` };
+  }
+  if (!raft) return { text };
+  if (model.tour.stage === stages.missed)
+    return {
+      step: `Wait until “${newest!.text}” reaches ${servers(lagging(model, state))}.`,
+      text: `${text} If it never sends that command, the tests of part B can show why.`,
+    };
+  const extra = model.seats.findIndex(({ digest }) => digest?.extra);
   // Before part C, a server that moves forgets its log, and its leader may never resend it. So the tabs come first.
   const isMoveFirst = extra >= 0 && raft.state === 0;
-  if (isEmpty && !isMoveFirst) {
-    const action = enter(
-      model,
-      ...((raft.database ? ["Write a key", "put x 1"] : ["Send a command", "hello"]) as [string, string]),
-    );
-    return { text: `${text} Give it something to replicate.`, ...action };
+  if (!newest && !isMoveFirst) {
+    const action = nextCommand(model, state);
+    return { step: `${action.label}, so that your Raft has something to replicate.`, text, action };
   }
   if (model.seats.length < 3) return { text };
-  if (extra >= 0)
-    return {
-      text: `${text} Give each server a tab of its own, so that you can close one.`,
-      ...openTab(model, `Open a tab for S${extra}`, extra),
-    };
-  if (model.hasReopened)
-    return { text: `${text} All servers are back. Try faults of your own, or go on in the lab's tab.` };
-  const where = leader === state.me ? "Close this tab, and look at another one" : "Close its tab, which has a ★";
-  return { text: `${text} What happens without it? ${where}.` };
+  if (extra >= 0) {
+    const action = openTab(model, `Open a tab for S${extra}`, extra);
+    return { step: "Give each server a tab of its own, so that you can close one.", text, action };
+  }
+  const step = leader === state.me ? "Close this tab, and look at another one." : "Close the tab that has a ★.";
+  return { step, text: `${text} What happens without it?` };
 }
 
 function nextWithShards(model: RoomModel, { groups, shards }: Sharding): Advice {
@@ -253,35 +302,35 @@ function nextWithShards(model: RoomModel, { groups, shards }: Sharding): Advice 
     spare = groups.find(({ joined }) => !joined);
   if (moving > 0)
     return { text: `The controller is moving ${count(moving, "shard")}: freeze, install, publish, delete.` };
-  if (spare) {
-    const text = `The keys are split into ${shards.length} shards, and each group runs its own Raft.`;
+  if (spare)
     return {
-      text: `${text} Group ${spare.number} has no shards yet.`,
-      ...enter(model, `Add group ${spare.number}`, `join ${spare.number}`),
+      step: `Add group ${spare.number}, which has no shards yet.`,
+      text: `The keys are split into ${shards.length} shards, and each group runs its own Raft.`,
+      action: enter(model, `Add group ${spare.number}`, `join ${spare.number}`),
     };
-  }
   if (!model.writing)
     return {
-      text: "Each group serves its own shards. Start a client that keeps writing to all of them.",
-      ...toggleWriting(model, "Start writing"),
+      step: "Start a client that keeps writing to all shards.",
+      text: "Each group serves its own shards.",
+      action: { label: "Start writing", run: () => void model.toggleWriting() },
     };
   const { number, seats, majority } = groups.at(-1)!,
     victims = seats.filter((seat) => seat > 0 && model.local(seat)).slice(majority - seats.length - 1);
   const text = `Every shard is taking writes. What happens if group ${number} loses its majority?`;
   if (seats.length - victims.length >= majority)
-    return { text: `${text} Close ${count(seats.length - majority + 1, "tab")} of that group.` };
+    return { step: `Close ${count(seats.length - majority + 1, "tab")} of group ${number}.`, text };
+  const label = `Crash ${servers(victims)}`;
   return {
+    step: `${label}.`,
     text,
-    action: { label: `Crash ${servers(victims)}`, run: () => victims.forEach((seat) => model.local(seat)?.crash()) },
+    action: { label, run: () => victims.forEach((seat) => model.local(seat)?.crash()) },
   };
 }
 
-const enter = (model: RoomModel, label: string, line: string) => ({
-  action: { label, run: () => model.entered.emit(line) },
-});
-const openTab = (model: RoomModel, label: string, seat: number) => ({
-  action: { label, run: () => model.openTab(seat) },
-});
-const toggleWriting = (model: RoomModel, label: string) => ({
-  action: { label, run: () => void model.toggleWriting() },
-});
+function enter(model: RoomModel, label: string, line: string): Action {
+  return { label, run: () => model.entered.emit(line) };
+}
+
+function openTab(model: RoomModel, label: string, seat: number): Action {
+  return { label, run: () => model.parts.openTab(seat) };
+}

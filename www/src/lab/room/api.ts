@@ -13,6 +13,7 @@ export type ToProgram =
   | ["start" | "snapshot", number: number, command: string] // calls the student's method
   | ["forward", number: number, command: string, seat: number] // calls Start on another seat
   | ["ask", number: number, operation: string] // a ClientRequest as JSON, for the student's Clerk
+  | ["stage", program: number, stage: number] // tells the other tabs how far the tour has come
   | ["cut", a: number, b: number, on: boolean]; // cuts the link between two servers, or restores it
 
 /** A message from the room's program to the page. */
@@ -131,6 +132,8 @@ export interface Digest {
   trouble: string;
   /** True if the server has no tab of its own, but runs in another server's. */
   extra?: boolean;
+  /** The stage of the tour (tour.ts) that the server's tab has reached with this program. */
+  stage?: number;
 }
 
 export interface Seat {

@@ -18,13 +18,13 @@ interface Applied {
 
 /** Returns the commands beside each seat. */
 export function commandsOf(model: RoomModel, state: RoomState): ShownCommand[][] {
-  const { isolated, leader } = model.groups[0]!,
-    known = model.lastKnown.filter((raft) => raft !== undefined);
-  const applied = model.hasDatabase ? latestKeys(raftOf(state, leader) ?? known[0]) : latestCommands(known);
+  const { isolated } = model.groups[0]!,
+    known = model.lastKnown.filter((raft) => raft !== undefined),
+    applied = appliedCommands(model, state);
   return model.seats.map((_, seat) => {
     const raft = model.lastKnown[seat],
       // The report of a connected server is always a moment late, so only others are said to lack a command.
-      cannotCatchUp = !raftOf(state, seat) || isolated.includes(seat) || raft?.forgot;
+      cannotCatchUp = !raftOf(state, seat) || isolated.includes(seat) || model.events.behind.includes(seat);
     const markOf = (command: Applied): Mark | undefined => {
       if (raft && command.isAt(raft)) return "committed";
       return raft && cannotCatchUp ? "missing" : undefined;
@@ -32,6 +32,17 @@ export function commandsOf(model: RoomModel, state: RoomState): ShownCommand[][]
     const shown = applied.map((command) => ({ text: command.text, mark: markOf(command) }));
     return [...shown, ...pendingAt(model, seat, known)].slice(-maxCommands);
   });
+}
+
+/** Returns the newest commands that the room has applied, oldest first. */
+export function appliedCommands(model: RoomModel, state: RoomState): Applied[] {
+  const known = model.lastKnown.filter((raft) => raft !== undefined);
+  return model.hasDatabase ? latestKeys(raftOf(state, model.groups[0]!.leader) ?? known[0]) : latestCommands(known);
+}
+
+/** Reports whether a server has applied fewer commands than another, as far as their reports show. */
+export function isBehind(server: Raft, other: Raft | undefined): boolean {
+  return server.index < (other?.index ?? 0) || (server.database?.keys ?? 0) < (other?.database?.keys ?? 0);
 }
 
 /** Returns the newest commands that any server of a bare Raft has applied, oldest first. */

@@ -1,20 +1,19 @@
-// Remembers the order in which things happened in a room, so that the banner can begin with the latest event, and can
-// drop an event that is over.
+// Remembers the order in which things happened in a room, so that the banner can report the latest event first, and
+// can drop an event that is over.
 
 import type { Raft, RoomState } from "./api";
+import { isBehind } from "./commands";
 import { type Group, raftOf } from "./quorum";
 
 /** The subjects of the banner's sentences. */
 export type Subject = "restart" | "pending" | "disk" | "fault" | "election";
 
 export class RoomEvents {
-  /** The servers that have restarted without any saved state, and have not caught up since. */
+  /** The servers that have restarted without any saved state, and lack commands ever since. */
   behind: number[] = [];
-  /** Those that have caught up. They are listed only until the next command or fault. */
-  recovered: number[] = [];
-  /** The servers that were listed as recovered, until they restart again. */
-  #dismissed: number[] = [];
-  #before = { running: [] as number[], cuts: "", commands: 0 };
+  /** Those that have caught up. They are not listed again when the report of a later command is a moment late. */
+  #caughtUp: number[] = [];
+  #running: number[] = [];
   #updates = 0;
   /** For each subject, a text that changes with each of its events, and the number of the update that changed it. */
   #latest = new Map<Subject, { state: string; update: number }>();
@@ -24,24 +23,15 @@ export class RoomEvents {
   update(state: RoomState, groups: readonly Group[], known: readonly (Raft | undefined)[], waits: boolean): void {
     const running = groups.flatMap((group) => group.running),
       cuts = JSON.stringify(state.cuts ?? []),
+      stopped = this.#running.filter((seat) => !running.includes(seat)),
       forgot = running.filter((seat) => raftOf(state, seat)!.forgot);
-    const index = Math.max(0, ...known.map((raft) => raft?.index ?? 0));
-    // A service reports no index, but its clients number their operations.
-    const operations = known.flatMap((raft) => raft?.database?.operations ?? []),
-      commands = Math.max(index, ...operations.map(({ number }) => number));
-    const stopped = this.#before.running.filter((seat) => !running.includes(seat)),
-      isOver = stopped.length > 0 || cuts !== this.#before.cuts || commands > this.#before.commands;
-    this.#before = { running, cuts, commands };
-    this.#dismissed = [...this.#dismissed, ...(isOver ? this.recovered : [])].filter((seat) => forgot.includes(seat));
-
-    const listed = forgot.filter((seat) => !this.#dismissed.includes(seat));
-    const hasCaughtUp = (seat: number) => {
-      const leader = raftOf(state, groups.find(({ seats }) => seats.includes(seat))!.leader),
-        own = raftOf(state, seat)!;
-      const hasData = own.index >= index && (own.database?.keys ?? 0) >= (leader?.database?.keys ?? 0);
-      return this.recovered.includes(seat) || (own.term === leader?.term && hasData);
+    const lacksCommands = (seat: number) => {
+      const { seats } = groups.find(({ seats }) => seats.includes(seat))!;
+      return seats.some((other) => isBehind(raftOf(state, seat)!, known[other]));
     };
-    [this.behind, this.recovered] = [listed.filter((seat) => !hasCaughtUp(seat)), listed.filter(hasCaughtUp)];
+    this.#running = running;
+    this.behind = forgot.filter((seat) => !this.#caughtUp.includes(seat) && lacksCommands(seat));
+    this.#caughtUp = forgot.filter((seat) => !this.behind.includes(seat));
 
     this.#updates++;
     const terms = groups.map(({ leader }) => raftOf(state, leader)?.term);

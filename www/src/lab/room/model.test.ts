@@ -102,7 +102,7 @@ test("the advice asks for exactly as many servers as a majority needs", () => {
   ] as const) {
     const { model } = setUp(Array.from({ length: size }, (_, n) => (n < running ? seat(1, false) : vacant)));
     const advice = advise(model);
-    assert.match(advice.text, missing > 0 ? new RegExp(`needs ${missing} more for a majority`) : /which is enough/);
+    assert.match(advice.text, missing > 0 ? new RegExp(`needs ${missing} more for a majority`) : /servers are running/);
     assert.equal(advice.action?.label, `Open a tab for S${running}`);
   }
 });
@@ -176,7 +176,7 @@ test("the shards stay on the page while S0, which stores the configuration, is d
   assert.equal(advise(model).action?.label, "Start writing");
   Object.assign(server, { runs: false, why: { line: "you crashed it", text: "" } });
   update({ seats: sharded([1, 2, 3, 4, 5], [1]) });
-  assert.match(advise(model).text, /which is enough.* S0 also stores the configuration/);
+  assert.match(advise(model).text, /Group 1 has 2 of 3 servers running.* S0 also stores the configuration/);
   assert.deepEqual([model.sharding!.shards.length, advise(model).action?.label], [12, "Restart S0"]);
 });
 
@@ -370,32 +370,120 @@ function applied(leader: boolean, commands: string[], more = {}): Seat {
 const drawn = (model: RoomModel) =>
   commandsOf(model, model.state!).map((all) => all.map(({ text, mark }) => `${text} ${mark ?? "?"}`).join(", "));
 
-test("in every tab, the advice leads from a command to closing the leader, and to reopening it", () => {
-  const asExtra = (seat: Seat): Seat => ({ ...seat, digest: { ...seat.digest!, extra: true } });
-  const [leader, follower] = [applied(true, ["hello"]), applied(false, ["hello"])];
+const asExtra = (seat: Seat): Seat => ({ ...seat, digest: { ...seat.digest!, extra: true } });
+const closed = (seat: Seat): Seat => ({ ...seat, up: false });
+
+/** Returns a running server of a database that has applied some commands, such as "x = 1". */
+function stored(leader: boolean, commands: string[], more = {}): Seat {
+  const latest = commands.map((text) => ({ key: text[0], value: text.at(-1) })).reverse();
+  return applied(leader, [], { database: { keys: latest.length, latest, operations: [] }, ...more });
+}
+
+/** A tab of a room. `after` gives it a state, and returns its banner and then the label of its button. */
+function tabOf(me: number) {
+  const { model, update, told } = setUp([]);
+  const lines: string[] = [];
+  model.entered.on((line) => lines.push(line));
+  const after = (...seats: Seat[]) => {
+    update({ seats, me });
+    const { step = "", text, action, tone } = advise(model);
+    if (action && /^(Send|Write)/.test(action.label)) action.run();
+    return `${step} ${text} [${action?.label ?? ""}]${tone ? ` ${tone}` : ""}`;
+  };
+  return { model, after, lines, told };
+}
+
+test("the advice leads from a command to closing the leader", () => {
+  const [leader, follower, empty] = [applied(true, ["hello"]), applied(false, ["hello"]), applied(false, [])];
   for (const me of [0, 1]) {
-    const opened: number[] = [];
-    const { model, update } = setUp([], { openTab: (n) => opened.push(n), ...(me === 0 && { startExtra: () => {} }) });
-    const after = (...seats: Seat[]) => {
-      update({ seats, me });
-      const { text, action } = advise(model);
-      if (action?.label !== "Send a command") action?.run();
-      return `${text} [${action?.label ?? ""}]`;
-    };
-    assert.match(after(applied(false, []), applied(false, []), asExtra(applied(true, []))), /\[Send a command\]/);
+    const { after } = tabOf(me);
+    assert.match(after(empty, empty, asExtra(applied(true, []))), /^Send a command.*\[Send a command\]$/);
     const unsaved = applied(true, [], { state: 0 });
-    assert.match(after(applied(false, []), applied(false, []), asExtra(unsaved)), /\[Open a tab for S2\]/);
-    assert.match(after(applied(false, []), applied(false, []), unsaved), /\[Send a command\]/);
-    assert.match(after(follower, follower, asExtra(leader)), /a tab of its own.*\[Open a tab for S2\]/);
-    assert.match(after(leader, follower, follower), me === 0 ? /Close this tab/ : /Close its tab/);
-    assert.match(after(follower, follower, leader), /^S2 is the leader.* Close its tab, which has a ★\. \[\]/);
-    assert.doesNotMatch(after(follower, follower, vacant), /survived/);
-    assert.doesNotMatch(after(applied(true, [], { term: 2 }), follower, vacant), /survived/);
-    assert.doesNotMatch(after(applied(true, ["other"], { term: 2 }), applied(false, []), vacant), /survived/);
-    assert.match(after(applied(true, ["hello"], { term: 2 }), follower, vacant), /“hello” has survived\. \[Reopen S2/);
-    assert.match(after(leader, follower, follower), /All servers are back.*go on in the lab's tab\. \[\]$/);
-    assert.deepEqual(new Set(opened), new Set([2]));
+    assert.match(after(empty, empty, asExtra(unsaved)), /^Give each server a tab.*\[Open a tab for S2\]$/);
+    assert.match(after(empty, empty, unsaved), /^Send a command.*\[Send a command\]$/);
+    assert.match(after(follower, follower, asExtra(leader)), /^Give each server a tab.*\[Open a tab for S2\]$/);
+    assert.match(after(leader, follower, follower), me === 0 ? /^Close this tab/ : /^Close the tab that has a ★/);
   }
+});
+
+test("the others commit before the leader is reopened, and the steps end in every tab once it has caught up", () => {
+  for (const [server, first, second, line] of [
+    [applied, "hello", "world", "world"],
+    [stored, "x = 1", "y = 2", "put y 2"],
+  ] as const)
+    for (const forgot of [false, true]) {
+      const { after, lines, told } = tabOf(0),
+        [old, follower] = [server(true, [first]), server(false, [first], { forgot })];
+      after(follower, follower, old);
+      assert.match(after(follower, follower, closed(old)), /^Wait for an election\.(?!.*enough).*\[\]$/);
+      const asking = after(follower, server(true, [first], { term: 2, forgot }), closed(old));
+      assert.match(asking, /^\w+ another \w+, to see whether the others can commit it without S2\. S1 leads/);
+      assert.match(asking, new RegExp(`are running. “${first}” has survived. \\[\\w+ another \\w+\\]$`));
+      assert.deepEqual(lines, [line]);
+
+      const ahead = [false, true].map((leader) => server(leader, [first, second], { term: 2, forgot }));
+      const lacking = new RegExp(`^Reopen S2.* enough to commit “${second}”, which S2 lacks. \\[Reopen S2\\]$`);
+      assert.match(after(...ahead, closed(old)), lacking);
+      const [, , stage] = told.at(-1) as ["stage", number, number],
+        reports = ahead.map((seat) => ({ ...seat, digest: { ...seat.digest!, stage } }));
+      for (const tab of [after, tabOf(2).after]) {
+        const waiting = new RegExp(`^Wait until “${second}” reaches S2.(?!.*persist).*\\[\\]$`);
+        assert.match(tab(...reports, server(false, forgot ? [] : [first], { forgot })), waiting);
+        assert.match(tab(...reports, server(false, [first, second], { forgot })), /^Go on in the lab's tab.*\[\]$/);
+      }
+    }
+});
+
+test("two servers are not called enough for a command that is older than the third one's stop", () => {
+  const { after } = tabOf(0),
+    behind = applied(false, [], { forgot: true }),
+    rest = [applied(true, ["hello"]), applied(false, ["hello"])];
+  after(...rest, behind);
+  assert.doesNotMatch(after(...rest, closed(behind)), /enough/);
+  const late = tabOf(0);
+  late.after(applied(false, []), vacant, vacant);
+  assert.doesNotMatch(late.after(...rest, vacant), /enough/);
+});
+
+test("only a closed leader starts the tour's second command, and a pending one offers no step", async (t) => {
+  const [leader, follower] = [applied(true, ["hello"]), applied(false, ["hello"])];
+  const banner = (third: Seat) => {
+    const { after } = tabOf(0);
+    after(third === leader ? follower : leader, follower, third);
+    return after(applied(true, ["hello"], { term: 2 }), follower, closed(third));
+  };
+  assert.match(banner(follower), /^Reopen S2\./);
+  assert.match(banner(asExtra(leader)), /^Reopen S2\./);
+  assert.match(banner(leader), /^Send another command/);
+
+  t.mock.timers.enable({ apis: ["Date"] });
+  const { model, update } = setUp([follower, follower, leader], { answer: () => "index 2, term 2" });
+  update({ seats: [applied(true, ["hello"], { term: 2 }), follower, closed(leader)] });
+  await model.execute("world");
+  t.mock.timers.tick(pendingAfter);
+  update({ seats: model.state!.seats });
+  const { step, text, action } = advise(model);
+  assert.deepEqual([step, action], [undefined, undefined]);
+  assert.match(text, /^“world”, at index 2, waits for the leader.*tests of part B(?!.*enough)/);
+});
+
+test("a command is said to have survived only if the new leader has applied it", () => {
+  const { after } = tabOf(0),
+    follower = applied(false, ["hello"]);
+  after(follower, follower, applied(true, ["hello"]));
+  assert.doesNotMatch(after(follower, follower, vacant), /survived/);
+  assert.doesNotMatch(after(applied(true, [], { term: 2 }), follower, vacant), /survived/);
+  assert.match(after(applied(true, ["hello"], { term: 2 }), follower, vacant), /“hello” has survived/);
+});
+
+test("a server that moves to its tab before part C is no incident, also while a later command is on its way", () => {
+  const { model, after } = tabOf(1),
+    moved = (commands: string[], term = 1) => applied(false, commands, { forgot: true, state: 0, term });
+  const unsaved = (commands: string[]) => applied(true, commands, { state: 0 });
+  assert.match(after(unsaved([]), moved([], 0), asExtra(applied(false, []))), /^Give each(?!.*persist).*S2\]$/);
+  assert.match(after(unsaved([]), moved([]), moved([], 0)), /^Send a command(?!.*persist).*\]$/);
+  assert.match(after(unsaved(["hello"]), moved([]), moved([])), /^Close the tab(?!.*persist).*\[\]$/);
+  assert.deepEqual(drawn(model), ["hello committed", "hello ?", "hello ?"]);
 });
 
 test("a command that stays pending says what it waits for", async () => {
@@ -465,6 +553,8 @@ test("a slow disk is named, and the student's code is not blamed for what it del
   assert.match(advise(model).text, /^GetState does not return on S0/);
   update({ seats: [{ ...slow(9)[0]!, up: false }, ...slow(9).slice(1)] });
   assert.match(advise(model).text, /^The disk is slow.* S0 is not responding\.$/);
+  update({ seats: [{ ...vacant, up: true }, ...slow(9).slice(1)] });
+  assert.equal(advise(model).text, "Starting S0…");
   update({ seats: [true, false, false].map((leader) => applied(leader, ["hello"], { term: 9 })) });
   assert.doesNotMatch(advise(model).text, /disk/);
 });
@@ -476,7 +566,7 @@ test("a command's term is not said to have ended because Start returned a wrong 
   assert.match(pendingText(model, model.state!, Date.now() + pendingAfter), /waits for the leader, S0/);
 });
 
-test("the banner begins with the latest event, and drops what is no longer true", () => {
+test("the banner reports the latest event first, and drops what is no longer true", () => {
   const leader = applied(true, ["a"]),
     follower = applied(false, ["a"]);
   const { model, update } = setUp([leader, follower, follower]);
@@ -485,19 +575,18 @@ test("the banner begins with the latest event, and drops what is no longer true"
     return advise(model).text;
   };
   const restarted = (commands: string[], more = {}) => applied(false, commands, { forgot: true, ...more });
-  assert.match(after(leader, vacant, follower), /^The cluster has 2 of 3 servers running, which is enough. S0 leads/);
+  assert.match(after(leader, vacant, follower), /^Only 2 of 3 servers are running. S0 leads/);
   assert.match(after(leader, restarted([]), follower), /^S1 restarted .* forgot everything/);
-  assert.match(after(leader, restarted(["a"]), follower), /^S1 restarted [^.]*, and then caught up\. Part C/);
+  assert.match(after(leader, restarted(["a"]), follower), /^S0 is the leader of term 1\. What happens without it\?$/);
   assert.equal(advise(model).tone, undefined);
-  assert.match(after(vacant, restarted(["a"]), restarted([])), /^S2 restarted .* forgot everything.* no leader yet\.$/);
+  assert.match(after(vacant, restarted(["a"]), restarted([])), /^S2 restarted .* forgot everything.* no leader yet\./);
   assert.match(
     after(vacant, restarted(["a"], { term: 2, leader: true }), restarted([], { term: 2 })),
     /^S1 leads the majority in term 2\. S2 restarted/,
   );
-  after(vacant, restarted(["a"], { term: 2, leader: true }), restarted(["a"], { term: 2 }));
   assert.equal(
-    after(vacant, restarted(["a", "b"], { term: 2, leader: true }), restarted(["a"], { term: 2 })),
-    "S1 leads the majority in term 2. The cluster has 2 of 3 servers running, which is enough. “a” has survived.",
+    after(vacant, restarted(["a"], { term: 2, leader: true }), restarted(["a"], { term: 2 })),
+    "S1 leads the majority in term 2. Only 2 of 3 servers are running. “a” has survived.",
   );
 });
 
@@ -505,5 +594,5 @@ test("an election comes first even if the old leader's end is noticed after it",
   const { model, update } = setUp([seat(1, false), seat(1, false), seat(1, true)]);
   update({ seats: [seat(2, true), seat(2, false), seat(1, true)] });
   update({ seats: [seat(2, true), seat(2, false), { ...seat(1, true), up: false }] });
-  assert.match(advise(model).text, /^S0 leads the majority in term 2\. The cluster has 2 of 3/);
+  assert.match(advise(model).text, /^S0 leads the majority in term 2\. Only 2 of 3 servers are running/);
 });

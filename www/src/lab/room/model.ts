@@ -9,6 +9,7 @@ import { type ClientOperation, pendingText, type StartedCommand } from "./pendin
 import { type Group, groupOf, isCut, raftOf } from "./quorum";
 import type { RoomServer } from "./server";
 import { type Sharding, shardingOf } from "./sharding";
+import { Tour } from "./tour";
 
 /** A message for the room's banner. */
 export interface Status {
@@ -73,8 +74,7 @@ export class RoomModel {
   /** The last report of each server, also of one that has stopped since. */
   lastKnown: (Raft | undefined)[] = [];
   events = new RoomEvents();
-  /** Set once the user has reopened a closed server, from this tab or as this tab. That ends the banner's steps. */
-  hasReopened = false;
+  tour = new Tour();
   readonly changed = new Emitter();
   /** Emitted with a line that the console should run as if the user had typed it. */
   readonly entered = new Emitter<string>();
@@ -140,6 +140,7 @@ export class RoomModel {
     if (state) {
       this.#followCommands(state);
       this.events.update(state, this.groups, this.lastKnown, pendingText(this, state, Date.now()) !== "");
+      if (!this.sharding) this.#followTour(state);
     }
     this.changed.emit();
   }
@@ -149,6 +150,7 @@ export class RoomModel {
     if (program !== this.#program) {
       [this.#program, this.lastKnown, this.started] = [program, [], undefined];
       this.events = new RoomEvents();
+      this.tour = new Tour();
     }
     this.lastKnown = this.seats.map(({ digest }, seat) => digest?.raft ?? this.lastKnown[seat]);
     const { running, isolated } = this.groups[0]!,
@@ -157,6 +159,12 @@ export class RoomModel {
     // A command is lost for good if the only server that is known to have it stops.
     if (!running.includes(seat) || connected.every((other) => raftOf(state, other)!.index >= index))
       this.started = undefined;
+  }
+
+  #followTour(state: RoomState): void {
+    const before = this.tour.stage;
+    this.tour.update(this, state);
+    if (this.tour.stage !== before) this.parts.send(["stage", this.#program, this.tour.stage]);
   }
 
   /** The latest operations of all clients: pending ones first, then the newest. */
@@ -247,11 +255,6 @@ export class RoomModel {
   restart(seat: number): void {
     if (this.local(seat)) void this.local(seat)!.start();
     else this.parts.startExtra?.(seat);
-  }
-
-  openTab(seat: number): void {
-    if (this.lastKnown[seat] && !this.seats[seat]?.up) this.hasReopened = true;
-    this.parts.openTab(seat);
   }
 
   toggleLink(a: number, b: number): void {

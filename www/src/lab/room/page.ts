@@ -112,7 +112,9 @@ interface Panel {
 }
 
 function bannerOf(model: RoomModel): Panel {
-  const line = h("p", { class: "notice-line", role: "status" });
+  const instruction = h("strong"),
+    news = h("span"),
+    line = h("p", { class: "notice-line", role: "status" }, instruction, " ", news);
   const detail = h("pre", { tabindex: 0, role: "region", "aria-label": "Details", hidden: true });
   let run: (() => void) | undefined;
   const primary = button("", () => run?.(), { class: "primary", hidden: true });
@@ -129,8 +131,9 @@ function bannerOf(model: RoomModel): Panel {
   return {
     element,
     draw: () => {
-      const { text, details = "", tone = "good", action } = advise(model);
-      say(line, text);
+      const { step = "", text, details = "", tone = "good", action } = advise(model);
+      say(instruction, step);
+      say(news, text);
       say(detail, details);
       detail.hidden = details === "";
       run = action?.run;

@@ -3,7 +3,8 @@
 // Every tab has one server of its own. A host tab also runs all other servers as extras, each until a new tab takes it
 // over. Each server has its own instance of the room's program (wasm/cmd/labroom), in a Worker.
 //
-// Read api.ts (the messages), quorum.ts, model.ts, events.ts and advice.ts (the logic), then page.ts (the elements).
+// Read api.ts (the messages), quorum.ts, model.ts, events.ts, tour.ts and advice.ts (the logic), then page.ts (the
+// elements).
 
 import { hasWebRTC } from "../../client/peer-connection-host";
 import { loadProgram, loadScript } from "../../client/program";
@@ -28,8 +29,7 @@ const meta = (name: string) =>
 const scripts = Promise.all(["seeded", "exec", "suite"].map(async (name) => (await fetch(meta(name))).text()));
 
 // The fields of the address: "new" creates a room, "wait" expects a program from the editor, "shards" runs the
-// reference sharded service, "all" makes this tab the host, "server=2" asks for S2, and "reopened" after it passes on
-// the model's hasReopened.
+// reference sharded service, "all" makes this tab the host, and "server=2" asks for S2.
 const fields = linkFields(location.hash);
 const isNew = location.hash === "" || location.hash.startsWith("#new"),
   awaitsEditor = fields.has("wait"),
@@ -58,15 +58,13 @@ const model: RoomModel = new RoomModel({
   signaling: signalAddress() !== "",
   webRTC: hasWebRTC(),
 });
-model.hasReopened = fields.has("reopened");
 /** The demo's two groups are drawn from the start, so that the picture does not change once its servers run. */
 const demoGroups = [0, 3].map((first) => [first, first + 1, first + 2]);
 const groups = drawRoom(model, server, demo ? demoGroups : undefined);
 
 function openTab(seat: number): void {
-  const link = `${model.state!.link}&server=${seat}${model.hasReopened ? "&reopened" : ""}`;
   // noopener gives the new tab its own process, so that tabs do not slow each other down.
-  window.open(link, "_blank", "noopener");
+  window.open(`${model.state!.link}&server=${seat}`, "_blank", "noopener");
 }
 
 function textWithoutProgram(): string {
@@ -82,7 +80,7 @@ function connect(seat: number, extra: boolean, handle: (message: FromProgram) =>
   const page = {
     signal: signalAddress(),
     base: location.origin + location.pathname,
-    fragment: location.hash.replace(/&server=\d+(&reopened)?/, ""),
+    fragment: location.hash.replace(/&server=\d+/, ""),
     memory: rememberedInTab(),
     seat,
     extra,

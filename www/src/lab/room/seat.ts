@@ -20,7 +20,7 @@ export class RoomSeat extends HTMLElement {
   });
   #restart = button("Restart", () => this.#model.restart(this.#seat));
   #disconnect = button("", () => this.#model.disconnect(this.#seat, !this.#disconnected));
-  #move = button("", () => this.#model.openTab(this.#seat), { title: "Closing that tab crashes the server" });
+  #move = button("", () => this.#model.parts.openTab(this.#seat), { title: "Closing that tab crashes the server" });
   #links = h("div", { class: "links" });
   #statistics = h("p", { class: "facts", tabindex: 0, role: "group", "aria-label": "Statistics" });
   // Several rows can be open, because closing one would move the rows below it, also the one under the pointer.
