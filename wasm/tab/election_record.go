@@ -33,13 +33,14 @@ type electionTrace struct {
 	// leaderTerm is the term of the newest leader, or 0 before the first one. ownTerm is this server's term. The leaders
 	// of earlier terms than these are ignored.
 	leaderTerm, ownTerm uint64
+	ownRole             raft.Role
 }
 
-// setTerm records this server's term.
-func (t *electionTrace) setTerm(term uint64) {
+// setRole records this server's role and term.
+func (t *electionTrace) setRole(role raft.Role, term uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.ownTerm = term
+	t.ownRole, t.ownTerm = role, term
 }
 
 // addMessage records a message that this server has sent or received.
@@ -68,7 +69,7 @@ func (inc *incarnation) traceConnection(id raft.ID, isOpen bool) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	e := view.ElectionEvent{AtMs: inc.s.cfg.Clock.Now().Milliseconds(), Kind: view.ElectionOpened, Peer: id}
+	e := t.newEvent(view.ElectionOpened, id)
 	if isOpen {
 		t.connected[id] = true
 	} else {
@@ -79,9 +80,14 @@ func (inc *incarnation) traceConnection(id raft.ID, isOpen bool) {
 	t.window = 0 // the last record cannot show this change, so it must not show later messages
 }
 
+func (t *electionTrace) newEvent(kind string, peer raft.ID) view.ElectionEvent {
+	return view.ElectionEvent{AtMs: t.inc.s.cfg.Clock.Now().Milliseconds(), Kind: kind, Peer: peer,
+		OwnRole: t.ownRole.String(), OwnTerm: t.ownTerm}
+}
+
 func (t *electionTrace) eventOf(m *raft.Message, received bool) view.ElectionEvent {
-	e := view.ElectionEvent{AtMs: t.inc.s.cfg.Clock.Now().Milliseconds(), Kind: view.ElectionReceived,
-		Type: m.Type.String(), Peer: m.From, Term: m.Term, Rejected: m.Reject, Entries: len(m.Entries)}
+	e := t.newEvent(view.ElectionReceived, m.From)
+	e.Type, e.Term, e.Rejected, e.Entries = m.Type.String(), m.Term, m.Reject, len(m.Entries)
 	if !received {
 		e.Kind, e.Peer = view.ElectionSent, m.To
 		e.Lost = !t.connected[m.To] || t.inc.isCutFrom(m.To)
@@ -122,7 +128,7 @@ func (t *electionTrace) makeRoom() {
 }
 
 func isSameMessage(a, b view.ElectionEvent) bool {
-	a.AtMs, a.Repeats = b.AtMs, b.Repeats
+	a.AtMs, a.Repeats, a.OwnRole, a.OwnTerm = b.AtMs, b.Repeats, b.OwnRole, b.OwnTerm
 	return a == b
 }
 
@@ -145,7 +151,7 @@ func (t *electionTrace) addLeaderMessage(e view.ElectionEvent) {
 	// The message shows that no election has replaced the leader, so a new record begins with it.
 	t.current = view.ElectionRecord{Events: append(t.current.Events[:0], e)}
 	if !t.connected[e.Peer] { // the message was still in the node's inbox when the connection closed
-		t.add(view.ElectionEvent{AtMs: e.AtMs, Kind: view.ElectionClosed, Peer: e.Peer})
+		t.add(t.newEvent(view.ElectionClosed, e.Peer))
 	}
 }
 

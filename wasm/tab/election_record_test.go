@@ -79,6 +79,22 @@ func TestBothSurvivorsRecordTheWholeElection(t *testing.T) {
 	})
 }
 
+func TestRecordHasTheServersOwnRoleAndTerm(t *testing.T) {
+	virtualWorld(t, func(t *testing.T, w *world) {
+		_, winner, voter := electAfter(w, (*testServer).Leave)
+		for s, role := range map[*testServer]string{winner: "leader", voter: "follower"} {
+			record := s.ElectionRecord()
+			first, last := record.Events[0], record.Events[len(record.Events)-1]
+			if first.OwnRole != "follower" || first.OwnTerm != first.Term {
+				t.Errorf("the record begins with %+v", first)
+			}
+			if last.OwnRole != role || last.OwnTerm != record.Term {
+				t.Errorf("the record of the %s ends with %+v", role, last)
+			}
+		}
+	})
+}
+
 func TestRecordOfAPartitionHasNoClosedConnection(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		old, winner, voter := electAfter(w, func(old *testServer) { old.Faults().Isolate(true) })

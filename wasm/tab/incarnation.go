@@ -171,7 +171,7 @@ func (inc *incarnation) observe(e node.Event) {
 	switch e.Kind {
 	case node.EventRole:
 		if inc.trace != nil {
-			inc.trace.setTerm(e.Term)
+			inc.trace.setRole(e.Role, e.Term)
 		}
 		inc.updateLeader(e.Peer)
 		inc.roomChanged()

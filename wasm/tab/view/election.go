@@ -88,6 +88,9 @@ type ElectionEvent struct {
 	Rejected bool    `json:"rejected"`
 	Entries  int     `json:"entries"`
 	Lost     bool    `json:"lost"` // the message was sent without a connection, or over a link that a user had cut
+	// OwnRole and OwnTerm are the state in which the event has found this server.
+	OwnRole string `json:"ownRole"`
+	OwnTerm uint64 `json:"ownTerm"`
 	// Repeats is the number of later, equal messages that have no event of their own.
 	Repeats int `json:"repeats"`
 }

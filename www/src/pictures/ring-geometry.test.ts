@@ -107,3 +107,19 @@ test("the timers of five servers do not touch in a phone's replay", () => {
     assert.ok(Math.hypot(spot.x - next.x, spot.y - next.y) >= 2 * (radius + 8), `servers ${i} and ${i + 1}`);
   }
 });
+
+test("in a replay, a message between any two of three servers has a long way", () => {
+  // The ring's size on a small laptop, a large one and a narrow window.
+  for (const [width, height] of [
+    [590, 490],
+    [590, 640],
+    [470, 600],
+  ] as const) {
+    const { spots, radius } = layOut(3, width, height, 16, 7.5, 3);
+    for (const [i, spot] of spots.entries()) {
+      const next = spots[(i + 1) % spots.length]!,
+        between = Math.hypot(spot.x - next.x, spot.y - next.y) - 2 * radius;
+      assert.ok(between >= 150, `${between} pixels in ${width} x ${height}`);
+    }
+  }
+});

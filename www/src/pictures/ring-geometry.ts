@@ -53,13 +53,18 @@ interface Box {
  * leave the box or overlap, so with many servers they get fewer lines, or none.
  */
 export function layOut(n: number, width: number, height: number, em: number, name = 0, wanted = usualLines): Geometry {
-  for (let lines = wanted; lines > usualLines; lines--) {
-    for (const share of discShares) {
-      const geometry = layOutWith(n, width, height, em, name, lines, share);
-      if (isSpacious(geometry, lines, em)) return geometry;
+  const isWide = width >= narrowWidth * em,
+    fewest = Math.min(wanted, usualLines);
+  for (let lines = wanted; lines >= fewest; lines--) {
+    for (const share of lines > usualLines ? discShares : [1]) {
+      // Labels at the sides can push the discs together, although there is space above and below them.
+      for (const beside of isWide ? [true, false] : [false]) {
+        const geometry = layOutWith(n, width, height, em, name, lines, share, beside);
+        if (isSpacious(geometry, lines, em)) return geometry;
+      }
     }
   }
-  return layOutWith(n, width, height, em, name, Math.min(wanted, usualLines), 1);
+  return layOutWith(n, width, height, em, name, fewest, 1, isWide);
 }
 
 /** Reports whether all labels have the given number of lines, without crowding the discs. */
@@ -71,7 +76,8 @@ function isSpacious({ spots, radius }: Geometry, lines: number, em: number): boo
   });
 }
 
-/** Lays out the ring with space for `wanted` lines above and below it. `share` scales the discs. */
+/** Lays out the ring with space for `wanted` lines above and below it. `share` scales the discs, and `beside`
+ * allows labels at their sides. */
 function layOutWith(
   n: number,
   width: number,
@@ -80,8 +86,8 @@ function layOutWith(
   name: number,
   wanted: number,
   share: number,
+  beside: boolean,
 ): Geometry {
-  const beside = width >= narrowWidth * em;
   const spots = Array.from({ length: n }, (_, i) => {
     // An odd number of servers starts at the top. An even number is rotated by half a step, so that two servers are
     // side by side, and four have their labels at the sides.

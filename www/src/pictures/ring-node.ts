@@ -21,6 +21,8 @@ export interface RingServer extends TimelineServer {
   commands?: readonly ShownCommand[];
   /** True for an empty position on the ring. */
   vacant?: boolean;
+  /** True for a running server whose role and term are not known. */
+  unknown?: boolean;
   /** True if the note is a warning. */
   alarm?: boolean;
   /** A sentence about the server, for screen readers. */
@@ -92,12 +94,13 @@ export class RingNode {
   /** Draws the server as it is at time `at`. */
   draw(server: RingServer, now: ServerNow, index: number, name: (index: number) => string, at: number | null): void {
     const does = server.standing ?? standing(now, index, name);
-    set(this.element, "data-role", server.vacant ? "vacant" : now.up ? now.role : "down");
+    const term = server.unknown ? "?" : now.term > 0 ? String(now.term) : "";
+    set(this.element, "data-role", server.vacant ? "vacant" : server.unknown ? "unknown" : now.up ? now.role : "down");
     set(this.element, "data-cut", now.cut && now.up);
     set(this.element, "data-tint", now.term > 0 && now.term % 6);
     set(this.element, "data-alarm", server.alarm === true);
-    say(this.#term, server.vacant ? "+" : now.term > 0 ? String(now.term) : "");
-    say(this.#caption, now.term > 0 ? "term" : "");
+    say(this.#term, server.vacant ? "+" : term);
+    say(this.#caption, term && "term");
     set(this.element, "aria-description", server.description ?? `${server.name}, ${does[0] ?? ""}, term ${now.term}`);
     const short = server.name.replace(/^.* (?=\D+$)/, ""); // "Swift Otter" becomes "Otter", but "Ann 2" stays whole
     this.#drawLabel([[server.name, short], does, [server.note ?? ""]], server.commands ?? []);

@@ -24,6 +24,8 @@ const letterWidth = 0.58;
 const minLabelWidth = 13;
 /** The same for a server whose label also shows commands. */
 const minCommandsWidth = 16;
+/** A ring that is lower than this many em reserves no line for notes, because its messages need the space. */
+const minNoteHeight = 24;
 /** The height of the line that explains the commands' marks, in em. */
 const keyHeight = 1.6;
 
@@ -85,11 +87,12 @@ export class ClusterRing extends HTMLElement {
   draw(servers: readonly RingServer[], moment: Moment, at: number | null, picked?: Pick): void {
     this.#redraw = () => this.draw(servers, moment, at, picked);
     const hasCommands = servers.some(({ commands }) => commands),
+      noteLines = servers.some(({ note }) => note) && this.#size.height >= minNoteHeight * this.#size.em ? 1 : 0,
       textLines = servers.some(({ standing }) => standing?.length !== 0) ? 2 : 1;
     const widths = servers.map(({ name, standing }) => Math.max(name.length, standing?.length ? minLabelWidth : 0));
     const geometry = hasCommands
       ? this.#layOut(servers.length, Math.max(minCommandsWidth, ...widths), textLines + maxCommands, keyHeight)
-      : this.#layOut(servers.length, Math.max(...widths), textLines, 0);
+      : this.#layOut(servers.length, Math.max(...widths), textLines + noteLines, 0);
     if (!geometry) return;
     const name = (index: number) => servers[index]?.name ?? "?";
     // With real tabs, most redraws only add or remove messages, so the servers are not redrawn.

@@ -20,6 +20,8 @@ export interface ElectionEvent {
   rejected: boolean;
   entries: number;
   lost: boolean;
+  ownRole: "follower" | "precandidate" | "candidate" | "leader";
+  ownTerm: number;
   repeats: number;
 }
 

@@ -6,7 +6,7 @@ import { button, dialog, h, onKey, say, set, showOnce } from "../../ui/dom";
 import { formatThousands } from "../../ui/labels";
 import { refreshed, type ElectionSummary } from "../election";
 import { live } from "../live";
-import { labelsAt, replayOf, type Replay } from "./record";
+import { isUnknown, labelsAt, replayOf, type Replay } from "./record";
 
 /** In milliseconds: how long a step is shown, at least and per character, and how long its messages move. */
 const stepTime = 4000,
@@ -126,6 +126,7 @@ class Player {
     return this.replay.timeline.servers.map((server, i) => ({
       ...server,
       standing: labels[i]!,
+      unknown: isUnknown(moment.servers[i]!),
       note: server.id === this.self ? "this tab" : "",
     }));
   }

@@ -16,7 +16,8 @@ interface Options {
 
 /**
  * Returns the replay of an election in which Owl replaces Bear with Fox's vote. An event is "MS KIND PEER TYPE TERM",
- * and may end in "entry", "no", "lost" or "x" and a number of attempts.
+ * and may end in "entry", "no", "lost" or "x" and a number of attempts. It finds this tab as a follower in term 2,
+ * unless it has a flag such as "candidate@3".
  */
 function replay(self: string, lines: string[], options: Options = {}) {
   const { term = 3, handover = false, servers = ["Bear", "Fox", "Owl"], votes = ["Owl", "Fox"] } = options,
@@ -24,7 +25,9 @@ function replay(self: string, lines: string[], options: Options = {}) {
   const events = lines.map((line) => {
     const [at, kind, peer, type = "", term = 0, ...flags] = line.split(" "),
       attempts = Number(flags.find((flag) => flag.startsWith("x"))?.slice(1) ?? 1);
+    const [ownRole, ownTerm] = (flags.find((flag) => flag.includes("@")) ?? "follower@2").split("@");
     return {
+      ...{ ownRole, ownTerm: Number(ownTerm) },
       ...{ atMs: 5000 + Number(at), kind, peer, type, term: Number(term), repeats: attempts - 1 },
       ...{ entries: Number(flags.includes("entry")), rejected: flags.includes("no"), lost: flags.includes("lost") },
     } as ElectionEvent;
@@ -48,6 +51,7 @@ function replay(self: string, lines: string[], options: Options = {}) {
   return {
     ...result,
     lines: result.steps.map(({ at, sentence }) => `${at} ${sentence}`),
+    terms: result.steps.map(({ place }) => momentOf(result.timeline, place).servers.map(({ term }) => term)),
     pictures: result.steps.map(({ place }) => labelsAt(result, momentOf(result.timeline, place)).map(([l]) => l)),
   };
 }
@@ -88,7 +92,7 @@ test("a voter's replay of a clean election has each message as a step", () => {
     "99 Elected by the votes of Owl and Fox, Owl sends an entry to Fox.",
     "101 Fox acknowledges Owl's entries.",
   ]);
-  assert.deepEqual(pictures[0], ["leader", "", "follower"], "Fox's role is unknown until it sends");
+  assert.deepEqual(pictures[0], ["leader", "running", "follower"], "Fox's role is unknown until it sends");
   assert.deepEqual(pictures.at(-1), ["away", "follower", "leader"]);
   assert.match(source, /Messages between other servers are missing/);
 });
@@ -127,8 +131,20 @@ test("a TimeoutNow of an earlier term is not shown as the cause of an election",
 });
 
 test("a follower is not drawn in its old term if a later one may have reached it unrecorded", () => {
-  const { pictures } = replay("Fox", [heartbeat, ...campaign(400, 9)], { term: 9, absent: [] });
-  assert.deepEqual([pictures[0]![1], pictures[1]![1]], ["follower", ""]);
+  const later = campaign(400, 9).map((line) => `${line} follower@8`),
+    { terms } = replay("Fox", [heartbeat, ...later], { term: 9, absent: [] });
+  assert.deepEqual([terms[0]![1], terms[1]![1]], [2, 8]);
+});
+
+test("after a split vote, this tab is drawn as it has recorded itself", () => {
+  const split = ["90 sent Owl RequestVote 3 precandidate@2", "91 received Owl RequestVote 3 candidate@3"],
+    won = campaign(400, 4).map((line, i) => `${line} ${i < 3 ? "candidate@3" : "follower@4"}`);
+  const { pictures, terms } = replay("Fox", [heartbeat, "80 closed Bear", ...split, ...won], { term: 4 });
+  assert.deepEqual(
+    terms.map(([, own]) => own),
+    [2, 2, 3, 3, 3, 3, 4, 4, 4],
+  );
+  assert.equal(pictures[3]![1], "candidate");
 });
 
 test("a standby is not called a follower", () => {
@@ -206,7 +222,13 @@ test("a step is drawn as of its own time, even if a folded campaign has overtake
 test("the last picture has the winner's voters as followers, and no candidate", () => {
   const events = [heartbeat, "80 closed Bear", "90 received Elk RequestVote 3", ...campaign(150, 4)],
     options = { term: 4, servers: ["Bear", "Cat", "Elk", "Fox", "Owl"], votes: ["Owl", "Fox", "Elk"] };
-  assert.deepEqual(replay("Fox", events, options).pictures.at(-1), ["away", "", "voted for Owl", "follower", "leader"]);
+  assert.deepEqual(replay("Fox", events, options).pictures.at(-1), [
+    "away",
+    "running",
+    "voted for Owl",
+    "follower",
+    "leader",
+  ]);
 });
 
 test("a server that was cut off says that it has missed the vote, and names the leader that it knew", () => {

@@ -1,7 +1,7 @@
 // Turns this server's record of an election into the steps of a replay. Every message in a step is one that this
 // server sent or received, and another server's state is drawn only as far as its messages reveal it.
 
-import type { MessageSent, Moment, ServerChange, Timeline, TimelineEvent } from "../../pictures/timeline";
+import type { MessageSent, Moment, ServerChange, ServerNow, Timeline, TimelineEvent } from "../../pictures/timeline";
 import { sending, standing } from "../../pictures/words";
 import { count } from "../../ui/labels";
 import type { ElectionEvent, ElectionSummary } from "../election";
@@ -34,15 +34,20 @@ export function replayOf(summary: ElectionSummary): Replay {
   return { timeline: builder.timeline, steps: builder.steps, isVoter, source: sourceOf(summary) };
 }
 
-/** Returns the label of each server at a moment, with its shorter alternatives. It is empty if the role is unknown. */
+/** Reports whether a server runs, but this tab does not know its role and term. */
+export function isUnknown({ up, term, role }: ServerNow): boolean {
+  return up && term === 0 && role === "follower";
+}
+
+/** Returns the label of each server at a moment, with its shorter alternatives. */
 export function labelsAt({ timeline, isVoter }: Replay, { servers }: Moment): string[][] {
   return servers.map((server, i) => {
     if (!server.up) return ["away"];
-    const isKnown = server.term > 0 || server.role !== "follower";
+    if (isUnknown(server)) return [server.cut ? "cut off" : "running"];
+    if (server.role === "candidate" && server.votes.length === 0) return ["candidate"]; // its votes are unknown
     // Other parts of the page call such a server a learner or a standby.
-    if (isKnown && !isVoter[i] && server.role === "follower" && server.votedFor === null)
-      return ["does not vote", "no vote"];
-    return isKnown ? standing(server, i, (index) => timeline.servers[index]!.name) : [server.cut ? "cut off" : ""];
+    if (!isVoter[i] && server.role === "follower" && server.votedFor === null) return ["does not vote", "no vote"];
+    return standing(server, i, (index) => timeline.servers[index]!.name);
   });
 }
 
@@ -52,7 +57,7 @@ function sourceOf(summary: ElectionSummary): string {
   return [
     `These are the real messages that this tab, ${name}, sent and received, timed by its own clock.`,
     voteOf(summary)
-      ? "Messages between other servers are missing."
+      ? "Messages between other servers are missing, so their terms can be unknown."
       : "It took no part in the vote, so those messages are missing. The winner reports who voted.",
     omitted > 0 ? `${count(omitted, "message")} of earlier attempts are left out.` : "",
   ].join(" ");
@@ -117,8 +122,19 @@ class ReplayBuilder {
     for (const { id, voter } of servers) {
       const isAway = absent.includes(id) && (voter || knowsAll),
         isOutdated = isAway || (this.#knownUntil.get(id) ?? 0) < this.#now;
-      this.#change(id, { up: !isAway, ...(isOutdated && unknownRole) });
+      this.#change(id, { up: !isAway, ...(isOutdated && this.#withoutMessages(id)) });
     }
+  }
+
+  /** Returns what is known of a server that no message has revealed. This server has recorded its own state. */
+  #withoutMessages(id: string): ServerChange {
+    const { ownRole: role, ownTerm: term } = this.#latest;
+    return id === this.#self ? { ...unknownRole, role, term } : unknownRole;
+  }
+
+  /** Stops drawing what earlier messages have shown of a server. */
+  #forget(id: string): void {
+    this.#reveal(id, this.#withoutMessages(id));
   }
 
   #add(part: Part): void {
@@ -187,7 +203,7 @@ class ReplayBuilder {
   #addFolded(phase: string, requests: readonly ElectionEvent[], sentence: string): void {
     const drawn = firstRound(requests);
     this.#moveTo(drawn[0]!);
-    this.#reveal(this.#self, unknownRole);
+    this.#forget(this.#self);
     this.#revealCandidate(drawn[0]!, roleLifetime);
     this.#step(phase, drawn, () => sentence);
   }
@@ -206,7 +222,7 @@ class ReplayBuilder {
       first = events[0]!,
       phase = first.type.includes("PreVote") ? "Pre-vote" : "Vote";
     if (isRequest(first)) this.#revealCandidate(first, this.#untilElected());
-    else if (phase === "Vote" && first.rejected && first.kind === "sent") this.#reveal(this.#self, unknownRole);
+    else if (phase === "Vote" && first.rejected && first.kind === "sent") this.#forget(this.#self);
     else if (phase === "Vote" && !first.rejected) {
       const voters = this.#sendersOf(events),
         vote: ServerChange = { role: "follower", term, leader: null, votedFor: this.#index(leader) };
@@ -237,7 +253,7 @@ class ReplayBuilder {
     for (const { id } of this.timeline.servers) {
       const isFollower = voters.includes(id) && !this.#votes.includes(id);
       if (isFollower) this.#reveal(id, { ...unknownRole, term: election.term, votedFor: now.leader }, Infinity);
-      else if (!voters.includes(id)) this.#reveal(id, unknownRole);
+      else if (!voters.includes(id)) this.#forget(id);
     }
     this.#reveal(election.leader, { ...now, role: "leader" }, Infinity);
     const elected = electors ? `Elected by the votes of ${electors}` : "Elected by a majority";

@@ -27,6 +27,7 @@ function checkServers({ atMs, servers, sentence }: ReplayFrame, truth: Truth): F
     const finding = (kind: string) => [
       { kind: `replay: ${kind}`, details: `${truth.name(id)} is "${label}" in term ${term} at: ${sentence}` },
     ];
+    if (id === truth.self && term === 0) return finding("this tab's own circle is blank");
     if (label === "away") return truth.stoppedDuring(id, atMs - openDelay, atMs + 1) ? [] : finding("it is not away");
     if (!truth.ranDuring(id, atMs - closeDelay, atMs + 1)) return finding("a closed server is drawn as running");
     const role = /^(leader|candidate|pre-candidate|follower|voted|does not vote)/.exec(label)?.[0],
