@@ -68,9 +68,11 @@ function running({ recording }: Timeline, { ran }: Step): string {
   return `runs ${functionName(site.func)}${changes && ` and changes ${changes}`}`;
 }
 
-function receiving(timeline: Timeline, { sent }: Step, message: Message, before: LaneState): string {
+function receiving(timeline: Timeline, { sent, end }: Step, message: Message, before: LaneState): string {
   const from = serverName(timeline, message.from);
-  const term = hasTerm(message) && message.term < before.term ? ` (stale term ${message.term})` : "";
+  // A question pauses a run at a request, and asks for the reply. The word "stale" would give that away.
+  const isPaused = !message.reply && sent.length === 0 && end === timeline.events.length;
+  const term = hasTerm(message) && message.term < before.term && !isPaused ? ` (stale term ${message.term})` : "";
   if (message.type === "RequestVote" && message.reply)
     return `receives ${from}'s ${message.yes ? "vote" : "refusal"}${term || ` for term ${message.term}`}`;
   if (message.type === "RequestPreVote") {

@@ -53,7 +53,8 @@ func askLogAfterAppend(r *run) (all []Question) {
 		sent := now[a.index:]
 		text := fmt.Sprintf("With each entry written as its term, the log of %s is %s. It accepts %s after index %d. "+
 			"What is its log then?", name(a.to), terms(old), terms(sent), a.index)
-		why := fmt.Sprintf("The logs match up to index %d. After it, the leader's entries replace any others.", a.index)
+		why := fmt.Sprintf("The logs match up to index %d. After it, the follower keeps the entries that match, and "+
+			"the leader's entries replace those that conflict.", a.index)
 		choices := []choice{{terms(now), true}}
 		for _, wrong := range [][]entry{
 			slices.Concat(old, sent), old, slices.Concat(old[:a.index], old[min(len(old), a.index+1):], sent),
