@@ -2,12 +2,13 @@
 // Bars that overlap are concurrent operations.
 
 import { h } from "../ui/dom";
+import { lessonIds } from "../ui/progress";
 import type { RingServer } from "../pictures/ring";
 import type { ServerNow, Timeline, TimelineEvent, TimelineServer } from "../pictures/timeline";
 import { standing } from "../pictures/words";
 
 /** The lesson with two clients. It has no retries, so a server's value is simply the last command that it applied. */
-export const clientsLesson = 105;
+export const clientsLesson = lessonIds["Linearizability"];
 
 /** The number of operations that fit side by side on a phone. */
 const maxOperations = 4;

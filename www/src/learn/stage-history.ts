@@ -6,6 +6,7 @@ import { stepAt, type Step } from "../pictures/steps";
 import type { Timeline, TimelineEvent } from "../pictures/timeline";
 import { Trace } from "../pictures/trace";
 import type { Tag, Track } from "../pictures/trace-rows";
+import { lessonIds } from "../ui/progress";
 import { Highlights } from "./highlights";
 import type { Player, Scene } from "./player";
 
@@ -19,7 +20,7 @@ const redrawInterval = 200;
 const setupTime = 1;
 
 /** The first lesson is about elections only. The log is introduced in the next one. */
-export const electionLesson = 1;
+export const electionLesson = lessonIds["Leader election"];
 
 export class StageHistory extends HTMLElement {
   #player!: Player;

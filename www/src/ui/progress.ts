@@ -3,11 +3,45 @@
 
 import { forget, remember, remembered, rememberedAs } from "../client/web-storage";
 
-/** The lessons' ids, in lesson order (raft/stage/lessons). */
-export const lessons: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 105, 107, 11, 12, 130];
+/** The lessons' permanent ids by title, in lesson order (raft/stage/lessons). An id is not a lesson's position. */
+export const lessonIds = {
+  "Leader election": 1,
+  "Committing a write": 2,
+  "Losing the leader": 3,
+  "A split vote": 4,
+  "No quorum": 5,
+  "A network partition": 6,
+  "The election restriction": 7,
+  "Repairing logs": 8,
+  "Figure 8 of the Raft paper": 9,
+  "A stale read": 10,
+  Linearizability: 105,
+  "Exactly once": 107,
+  "Persisting the vote": 11,
+  "Membership changes": 12,
+  Snapshots: 130,
+};
+
+export const lessons: readonly number[] = Object.values(lessonIds);
 
 /** For each gap, from gap 1, the id of the lesson that explains its rule. */
-export const lessonOfGap: readonly number[] = [1, 6, 4, 2, 8, 7, 9, 11, 8, 3, 105, 107, 10, 6, 8];
+export const lessonOfGap: readonly number[] = [
+  lessonIds["Leader election"], // When to vote
+  lessonIds["A network partition"], // A new term
+  lessonIds["A split vote"], // Count the votes
+  lessonIds["Committing a write"], // Commit
+  lessonIds["Repairing logs"], // The consistency check
+  lessonIds["The election restriction"], // The election restriction
+  lessonIds["Figure 8 of the Raft paper"], // Entries of earlier terms
+  lessonIds["Persisting the vote"], // Survive a crash
+  lessonIds["Repairing logs"], // Merge the entries
+  lessonIds["Losing the leader"], // Find the leader
+  lessonIds["Linearizability"], // Answer the right client
+  lessonIds["Exactly once"], // Detect duplicates
+  lessonIds["A stale read"], // Linearizable reads
+  lessonIds["A network partition"], // Losing leadership
+  lessonIds["Snapshots"], // Compact the log
+];
 
 /** Returns the gap that implements a lesson's rule, or 0. If several gaps do, it prefers the gap numbered `from`. */
 export function gapOfLesson(lesson: number, from = 0): number {

@@ -7,6 +7,7 @@
 import type { Member, State, Tabraft } from "../../client/api";
 import { openAnotherTab } from "../invitation";
 import { defaultTeaching } from "../../ui/labels";
+import { lessonIds } from "../../ui/progress";
 
 export interface Step {
   /** The instruction, often with a question. */
@@ -101,9 +102,9 @@ const cutLeader = (text: string): Step => ({
   done: hasNewerLeader,
 });
 
-/** The lessons, by their numbers. */
+/** The lessons, by their ids. */
 export const realLessons: Record<number, RealLesson> = {
-  1: {
+  [lessonIds["Leader election"]]: {
     title: "Leader election",
     steps: [
       threeServers,
@@ -118,7 +119,7 @@ export const realLessons: Record<number, RealLesson> = {
       "The first server to time out asked for votes and got a majority. The old leader saw the higher term, " +
       "and follows the new leader.",
   },
-  2: {
+  [lessonIds["Committing a write"]]: {
     title: "Committing a write",
     steps: [
       threeServers,
@@ -139,7 +140,7 @@ export const realLessons: Record<number, RealLesson> = {
       "Once a quorum had stored the entry, it was committed. The leader did not wait for the remaining " +
       "servers, which got it anyway.",
   },
-  3: {
+  [lessonIds["Losing the leader"]]: {
     title: "Losing the leader",
     steps: [
       threeServers,
@@ -165,7 +166,7 @@ export const realLessons: Record<number, RealLesson> = {
       "Nothing was lost. What is committed is in the logs of a majority, and only a server that has it can " +
       "win an election.",
   },
-  4: {
+  [lessonIds["A split vote"]]: {
     title: "A split vote",
     steps: [
       threeServers,
@@ -198,7 +199,7 @@ export const realLessons: Record<number, RealLesson> = {
     ],
     seen: "An election can have no winner. Randomized election timeouts make repeated split votes unlikely.",
   },
-  5: {
+  [lessonIds["No quorum"]]: {
     title: "No quorum",
     steps: [
       threeServers,
@@ -219,7 +220,7 @@ export const realLessons: Record<number, RealLesson> = {
     ],
     seen: "Without a quorum nothing is committed. A command waits until the quorum is back, or else reports a timeout.",
   },
-  6: {
+  [lessonIds["A network partition"]]: {
     title: "A network partition",
     steps: [
       threeServers,
@@ -249,7 +250,7 @@ export const realLessons: Record<number, RealLesson> = {
       "The old leader saw the higher term, stepped down and discarded its uncommitted entry, which no " +
       "client had been promised. A tab that is still waiting retries its write with the new leader.",
   },
-  7: {
+  [lessonIds["The election restriction"]]: {
     title: "The election restriction",
     steps: [
       threeServers,
@@ -273,7 +274,7 @@ export const realLessons: Record<number, RealLesson> = {
       "A server votes only for a log at least as up-to-date as its own: the later term of the last entry " +
       "wins, then the longer log. So the winner has everything that is committed.",
   },
-  10: {
+  [lessonIds["A stale read"]]: {
     title: "A stale read",
     steps: [
       threeServers,
@@ -303,7 +304,7 @@ export const realLessons: Record<number, RealLesson> = {
     ],
     seen: "A leader answers a read only after a majority has confirmed it. So no client gets a stale value.",
   },
-  105: {
+  [lessonIds["Linearizability"]]: {
     title: "Linearizability",
     steps: [
       threeServers,
@@ -330,7 +331,7 @@ export const realLessons: Record<number, RealLesson> = {
       "The history was linearizable: every answer was as if there were a single copy of x. A server that " +
       "could not be sure did not answer.",
   },
-  107: {
+  [lessonIds["Exactly once"]]: {
     title: "Exactly once",
     steps: [
       threeServers,
@@ -359,7 +360,7 @@ export const realLessons: Record<number, RealLesson> = {
       "If the next leader had the write already, the log has it twice. It took effect once, because each " +
       "write has a sequence number that the servers remember.",
   },
-  12: {
+  [lessonIds["Membership changes"]]: {
     title: "Membership changes",
     steps: [
       slower(10, "A new server joins in an instant. Slow time down to see how."),
