@@ -163,9 +163,12 @@ func TestLessonsPause(t *testing.T) {
 	want := map[int][]string{
 		1: {"S5 won term 3 with votes from S3, S4 and itself.",
 			"All five follow S4 in term 4. The old leaders came back as followers."},
-		2: {"S1 has heard from enough followers, so it commits the write.",
-			"Only S1, S2 and S3 have stored this write. Three of five are a quorum, so it is committed."},
-		3: {"The write is committed, and the client has its confirmation.",
+		2: {"S1 has heard from enough followers, so it commits the write. " +
+			"Their copies stay dashed until it tells them.",
+			"Only S1, S2 and S3 have stored this write. Three of five are a quorum, so it is committed. " +
+				"Dashed copies belong to servers that do not know that yet."},
+		3: {"The write is committed, and the client has its confirmation. " +
+			"Dashed copies belong to servers that do not know that yet.",
 			"S4 won term 3 with votes from S3, S5 and itself. Your write is in its log.",
 			"All five logs are identical again."},
 		4: {"A split vote: each candidate has two votes, and a quorum is three.",

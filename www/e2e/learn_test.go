@@ -167,6 +167,7 @@ func TestLearnPage(t *testing.T) {
 	t.Run("a server's menu opens from the logs", func(t *testing.T) {
 		tb.eval(`void (location.hash = "15")`, nil)
 		waitText(t, tb, ".which", "Lesson 15", spreadTimeout)
+		tb.labPress(".tasks", "Skip the question")
 		tb.click(".tasks .primary")
 		waitText(t, tb, "stage-scene cluster-logs", "snapshot up to 5: x=3, term 2", spreadTimeout)
 		tb.click("cluster-logs [data-role=down] button")
@@ -299,8 +300,8 @@ func TestEveryLessonOpensAndPlays(t *testing.T) {
 		}
 		tb.view(1366, 657, "light")
 		wantWhole(t, tb, ".tasks legend, .choices button, .tasks .primary, .say p")
-		tb.view(390, 664, "light")
 		waitText(t, tb, ".tasks .primary", "Skip the question", spreadTimeout)
+		tb.view(390, 664, "light")
 		waitInSight(t, tb, ".tasks legend, .choices button")
 		waitTrue(t, tb, title+" to end", stageTimeout, `(() => {
 			const shown = (selector) => [...document.querySelectorAll(selector)].filter((e) => e.checkVisibility());
@@ -311,6 +312,8 @@ func TestEveryLessonOpensAndPlays(t *testing.T) {
 			buttons[0].click();
 			return buttons[0].textContent;
 		})()`)
+		waitTrue(t, tb, "no tick for the skipped question", spreadTimeout,
+			`getComputedStyle(document.querySelector(".choices [data-right]"), "::before").content === '"→"'`)
 		if i+1 < len(ids) {
 			tb.eval(`document.querySelector(".end .next").click()`, nil)
 		}

@@ -27,9 +27,6 @@ export interface LessonContext {
   back(): void;
 }
 
-/** A phone, whose window has no room for both the question and the step. learn.css has the same query. */
-const phone = matchMedia("(max-width: 60rem) and (min-height: 30.01rem), (min-width: 35rem) and (max-width: 60rem)");
-
 export class LearnLesson extends HTMLElement {
   #goals: HTMLElement[] = [];
   #choices: HTMLButtonElement[] = [];
@@ -48,14 +45,9 @@ export class LearnLesson extends HTMLElement {
   #done = false;
   /** The number of goals that are reached. */
   #reached = 0;
-  /** True until the student guesses, skips the question, or reaches a goal. */
+  /** True until the student guesses, skips the question, or reaches a goal. Meanwhile the step's button only skips. */
   #isAsking = false;
   #offered = { label: "", playing: false };
-
-  constructor() {
-    super();
-    phone.addEventListener("change", () => this.#drawPrimary());
-  }
 
   /** Shows a lesson, or the title and description of a scenario. */
   show({ lesson, title, text }: Opened, context: LessonContext): void {
@@ -107,7 +99,7 @@ export class LearnLesson extends HTMLElement {
     choices.append(...inDisplayOrder(this.#choices, lesson.question.choices));
     let running: Promise<unknown> | undefined; // a second click must not repeat the step
     const press = () => {
-      if (!this.#offersSkip) running ??= context.takeStep().finally(() => (running = undefined));
+      if (!this.#isAsking) running ??= context.takeStep().finally(() => (running = undefined));
       this.#setAsking(false);
     };
     this.#primary = button("Continue", press, { class: "primary step" });
@@ -186,11 +178,6 @@ export class LearnLesson extends HTMLElement {
     this.#startOver.hidden = label === "Start over";
   }
 
-  /** On a phone the question comes first, and the primary button meanwhile only skips it. */
-  get #offersSkip(): boolean {
-    return this.#isAsking && phone.matches;
-  }
-
   #setAsking(isAsking: boolean): void {
     this.#isAsking = isAsking;
     set(this, "data-asking", isAsking);
@@ -199,7 +186,7 @@ export class LearnLesson extends HTMLElement {
 
   #drawPrimary(): void {
     const { label, playing } = this.#offered;
-    const action = this.#offersSkip ? "Skip the question" : label;
+    const action = this.#isAsking ? "Skip the question" : label;
     say(this.#primary, action || (playing ? "Watch…" : "Continue"));
     set(this.#primary, "aria-disabled", !action && playing && "true"); // unlike disabled, it keeps the focus
   }

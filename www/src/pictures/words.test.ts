@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { newServer, type Entry, type Timeline } from "./timeline";
-import { configurationLabels, lastSentence, sentences } from "./words";
+import { configurationLabels, lastSentence, sentences, standing } from "./words";
 
 const timeline: Timeline = {
   servers: [
@@ -77,4 +77,9 @@ test("configuration entries are labeled old, joint and new once the membership c
     ...configurationLabels([{ ...newServer(), log: log.slice(0, length) }, newServer()]).values(),
   ];
   assert.deepEqual([1, 2, 3].map(labels), [["config"], ["old", "joint"], ["old", "joint", "new"]]);
+});
+
+test("a server is called a learner only once a leader has reached it", () => {
+  const labelIn = (term: number) => standing({ ...newServer(), role: "learner", term }, 0, String)[0];
+  assert.deepEqual([labelIn(0), labelIn(2)], ["new server", "learner"]);
 });
