@@ -29,14 +29,16 @@ export function gapCases({ gaps, files, runs }: Model): HTMLElement {
   const goToLine = button("", () => code && files.show(code)),
     hint = button("Hint", () => {
       gaps.hint(gaps.current()!);
-      hints.scrollIntoView({ block: "nearest" });
+      details.open = true;
     });
   const head = h("thead", {}, h("tr", {}, question, h("th", { scope: "col" }, "Expected"), yours));
-  const actions = h("div", { class: "actions" }, goToLine, hint);
-  const details = h("details", {}, h("summary", {}, title), why, h("table", {}, head, rows), hints, actions);
-  const element = h("section", { class: "rows", "aria-label": "The cases of this gap" }, details);
+  const details = h("details", {}, h("summary", {}, title), why, goToLine, hints, h("table", {}, head, rows));
+  const element = h("section", { class: "rows", "aria-label": "The cases of this gap" }, hint, details);
   let code: Case["code"],
     lastState = "";
+  /** The student may have scrolled down to the picture. */
+  const scrollToTop = () => element.parentElement?.scrollTo(0, 0);
+  runs.started.on(scrollToTop);
   const draw = () => {
     const step = gaps.current(),
       all = step ? gaps.cases(step) : [];
@@ -71,7 +73,7 @@ export function gapCases({ gaps, files, runs }: Model): HTMLElement {
       state = `${step.number} ${folded}`;
     if (state !== lastState) {
       details.open = !folded;
-      element.scrollTop = 0;
+      scrollToTop();
     }
     lastState = state;
   };
