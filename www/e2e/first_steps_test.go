@@ -71,6 +71,7 @@ func followTourToLessons(t *testing.T, first *tab) *tab {
 // followLessonToLab answers the question of lesson 1 as the replay suggests, plays the lesson, and goes to its gap.
 func followLessonToLab(t *testing.T, tb *tab) {
 	waitText(t, tb, ".which", "Lesson 1 ", stageTimeout)
+	waitText(t, tb, ".tasks .primary", "Skip the question", spreadTimeout)
 	tb.clickText(".choices button", "The server with the lowest ID")
 	waitFor(t, "the end of the lesson", labRunTimeout, func() error {
 		var label string
@@ -97,9 +98,9 @@ const otherFiles = ".files [aria-selected=false]"
 func solveFirstGap(t *testing.T, tb *tab) {
 	waitText(t, tb, ".path", "Gap 1: When to vote", loadTimeout)
 	tb.waitLab()
-	tb.view(1366, 768, "light")
+	tb.view(1366, 657, "light")
 	wantPrimary(t, tb, "Check gap 1")
-	wantWhole(t, tb, ".rows table, .expected iframe")
+	wantWhole(t, tb, ".rows tr")
 	wantShown(t, tb, false, append(besidesTheGap, otherFiles)...)
 	tb.view(windowWidth, windowHeight, "light")
 
@@ -119,23 +120,20 @@ func solveFirstGap(t *testing.T, tb *tab) {
 	tb.clickText("lab-tests .primary", "Next: gap 2")
 
 	wantPrimary(t, tb, "Check gap 2")
-	tb.view(1366, 768, "light")
-	wantWhole(t, tb, ".rows .actions button:not([hidden]), .expected iframe") // although the cases need more room
 	if text, _ := tb.text("lab-tests .start"); contains(text, "passed") {
 		t.Errorf("a gap that was never checked says %q", text)
 	}
-	tb.eval(`document.querySelector(".rows").scrollTop = 1000`, nil)
-	tb.clickText(".gaps button", "6")
-	waitTrue(t, tb, "the first case, and the logs of which the caption speaks", labBuildTimeout,
-		`document.querySelector(".rows").scrollTop === 0 &&
-		!!document.querySelector(".expected iframe").contentDocument.querySelector("cluster-logs")?.checkVisibility()`)
-	tb.clickText(".gaps button", "2")
-	tb.view(windowWidth, windowHeight, "light")
 	wantShown(t, tb, false, append(besidesTheGap, otherFiles)...)
 	tb.clickText("lab-tests button", "Show the tests")
 	wantShown(t, tb, true, besidesTheGap...)
 	tb.clickText(".files [aria-selected=true]", "")
 	wantShown(t, tb, true, otherFiles)
+
+	tb.clickText(".gaps button", "2")
+	tb.press("rf.votedFor, rf.role = nobody, Follower" + kb.Escape + kb.Enter) // Escape closes the completions
+	tb.clickText("lab-tests .primary", "Check gap 2")
+	waitText(t, tb, "lab-tests .primary", "Next: gap 3", labBuildTimeout)
+	waitText(t, tb, "lab-test:not([hidden])", "ReElection", spreadTimeout)
 }
 
 // wantShown waits until the first match of each selector is visible, or until none is.

@@ -66,7 +66,7 @@ func TestFirstGapInThePage(t *testing.T) {
 		return tb.tryEval(`if (document.querySelector("button.next").hidden) throw new Error("there is none"); document.querySelector("button.next").click()`, nil)
 	})
 	tb.labPress(".files", "election.go")
-	tb.waitInEditor(".cm-line", "// GAP 1: When to vote.…") // the instructions of a solved gap are folded
+	tb.waitInEditor(".cm-line", "// GAP 1: When to vote…") // the instructions of a solved gap are folded
 	tb.pressCtrlEnter()
 	if r := tb.waitLabTest("ReElection2A"); r.State != "failed" ||
 		!contains(r.Report, "[vote-refused]") {

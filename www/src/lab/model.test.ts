@@ -11,12 +11,13 @@ import type { StoredResult } from "./run/test-runs";
 import { writeArchive } from "./workspace/work";
 import type { Help, RunRequest } from "./protocol";
 
-const gap = (number: number, title: string, run: string, text: string) =>
-  `func gap${number}() {\n\t// GAP ${number}: ${title}. Then run ${run}.\n\t${text}\n}\n`;
+const gap = (number: number, title: string, text: string) =>
+  `func gap${number}() {\n\t// GAP ${number}: ${title} ----------\n\t${text}\n}\n`;
 const given = [
-  { name: "election.go", text: `package raft\n\n${gap(1, "When to vote", "First", "grant := false")}` },
-  { name: "leader.go", text: `package raft\n\n${gap(2, "Commit", "Third", "commit()")}` },
+  { name: "election.go", text: `package raft\n\n${gap(1, "When to vote", "grant := false")}` },
+  { name: "leader.go", text: `package raft\n\n${gap(2, "Commit", "commit()")}` },
 ];
+const gapTests = ["First", "Third", "Basic4A", "Join5A"];
 const lab = {
   tests: [
     ["First", "A"],
@@ -28,20 +29,22 @@ const lab = {
     kvraft: {
       title: "a database with gaps",
       program: "",
-      files: [{ name: "kvraft/server.go", text: `package kvraft\n\n${gap(3, "Ask again", "Basic4A", "return")}` }],
+      files: [{ name: "kvraft/server.go", text: `package kvraft\n\n${gap(3, "Ask again", "return")}` }],
       tests: ["Basic4A", "Speed4A"].map((name) => ({ id: name, name, part: "E", title: "", servers: 5 })),
       gaps: [{ rule: "Ask again.", kinds: ["no answer"] }],
     },
     shardkv1: {
       title: "shards",
       program: "",
-      files: [{ name: "shardkv1/client.go", text: `package shardkv\n\n${gap(4, "Move", "Join5A", "return")}` }],
+      files: [{ name: "shardkv1/client.go", text: `package shardkv\n\n${gap(4, "Move", "return")}` }],
       tests: [{ id: "Join5A", name: "Join5A", part: "F", title: "", servers: 3 }],
       gaps: [{ rule: "Move.", kinds: ["no answer"] }],
     },
   },
   gaps: [["vote-refused"], ["not-committed"]],
 };
+
+const noHelp = { rule: "", question: "", rows: [], hint: "", answer: "" };
 
 /** A program's crash, and the answers to the gaps' cases before it. */
 interface Exit {
@@ -55,12 +58,9 @@ function setUp(
   verdict: (request: RunRequest, program: string) => object | "loops" = () => ({ verdict: "passed" }),
   first?: Precompiled,
   help: Help[] = ["Vote once.", "Commit what a majority has.", "Ask again."].map((rule, i) => ({
+    ...noHelp,
     gap: i + 1,
     rule,
-    question: "",
-    rows: [],
-    hint: "",
-    answer: "",
   })),
 ) {
   mock.timers.reset();
@@ -76,8 +76,9 @@ function setUp(
           line.includes("wrong") ? [{ file: name, line: i + 1, column: 1, message: "wrong", plain: "" }] : [],
         ),
     );
+  const helpOf = (gap: number) => help.find((one) => one.gap === gap) ?? { ...noHelp, gap };
   const model = new Model(
-    { ...lab, help },
+    { ...lab, help: gapTests.map((test, i) => ({ test, ...helpOf(i + 1) })) },
     {
       workers: 2,
       ...(first && { precompiled: first }),
@@ -948,6 +949,67 @@ test("the debugger opens at a service's failure only once the Raft's gaps are fi
   model.files.write("leader.go", given[1]!.text.replace("commit()", "commit(1)"));
   await model.runs.run(model.runs.find("Basic4A")!, 1);
   assert.equal(model.debug.active, true);
+});
+
+test("the debugger waits for a gap's cases, however late they finish, and never covers failing ones", async (t) => {
+  const { model } = withOwnRaft(({ rows }, program) => {
+    if (!rows) return failed("double-vote");
+    return program.endsWith("on the textbook") ? [{ gap: 3, rows: [{ you: /say\((\w+)/.exec(program)![1] }] }] : [];
+  });
+  const { builds, debug, files, gaps, runs } = model,
+    [{ name, text }] = lab.services.kvraft.files as [SourceFile],
+    onReference = builds.onReference.bind(builds);
+  let finishCases = () => {};
+  t.mock.method(builds, "onReference", async (start: Parameters<typeof onReference>[0]) => {
+    await new Promise<void>((resolve) => (finishCases = resolve));
+    return onReference(start);
+  });
+  /** Returns whether the debugger is open before the cases have finished, and afterwards. */
+  const check = async (answer: string, run: () => Promise<unknown> = () => runs.runPart()) => {
+    files.write(name, text.replace("return", `say(${answer})`));
+    gaps.go(3);
+    await run();
+    await settle();
+    const before = debug.active;
+    finishCases();
+    await settle();
+    return [before, debug.active];
+  };
+  assert.deepEqual(await check("no"), [false, false]);
+  assert.deepEqual(await check("yes"), [false, true]);
+  assert.deepEqual(await check("maybe", () => debug.reproduce(runs.selected!, 1)), [true, false]);
+});
+
+test("checking a gap shows the result of its own test, also if an earlier test runs too", async () => {
+  const { model } = setUp(undefined, undefined, [{ ...noHelp, gap: 2, test: "Second" }]);
+  for (const [number, shown] of [
+    [1, "First"],
+    [2, "Second"],
+  ] as const) {
+    const { name, text } = given[number - 1]!;
+    model.gaps.go(number);
+    model.files.write(name, text.replace(/false|commit\(\)/, "answer()"));
+    await model.runs.runPart();
+    assert.equal(model.runs.selected?.test.name, shown);
+  }
+});
+
+test("work with the comments of an older version keeps its gaps, their tests and its ticks", () => {
+  const { model } = setUp();
+  model.files.replace(
+    given.map(({ name, text }, i) => ({
+      name,
+      text: text.replace(/ -+/, `. Then run ${gapTests[i]}.\n\t// An older task.`).replace("false", "true"),
+    })),
+  );
+  model.gaps.restore({ right: { 1: "grant:=true" }, chosen: 2 });
+  assert.deepEqual(
+    model.gaps.steps().map(({ title, test, changed, done }) => [title, test, changed, done]),
+    [
+      ["When to vote", "First", true, true],
+      ["Commit", "Third", false, false],
+    ],
+  );
 });
 
 test("the Raft's tab opens a file of the Raft, even if a service's files come first", () => {

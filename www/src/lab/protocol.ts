@@ -152,6 +152,7 @@ export interface Help {
   rule: string;
   hint: string;
   answer: string;
+  test?: string;
 }
 
 /** submission.ErrorHint */

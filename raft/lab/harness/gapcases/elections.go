@@ -43,7 +43,7 @@ var elections = []Table{
 		},
 	},
 	{
-		Gap: 2, Question: "What is your state afterwards?",
+		Gap: 2, Question: "What are your role, term and vote afterwards?",
 		Rows: []Row{
 			{"You are the leader of term 4. A message of term 5 arrives.", "follower, term 5, no vote",
 				state{role: leader, currentTerm: 4, votedFor: 2}, 5},

@@ -10,6 +10,7 @@ package gaps
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -51,9 +52,8 @@ func All() []Gap {
 `,
 			Rule: "Grant your vote if the request is from your current term, and you have either not voted in this " +
 				"term or voted for this same candidate.",
-			Task: `Replace false with two conditions joined by &&: one on args.Term
-and one on rf.votedFor. The paper's "null" is called nobody here.
-Leave the log check as it is: that is gap 6.`,
+			Task: `Replace false with a condition on args.Term and rf.votedFor.
+Before a vote, rf.votedFor is the constant nobody.`,
 			Test:  "InitialElection2A",
 			Rules: []rules.Rule{rules.VoteRefused, rules.DoubleVote, rules.OldTermVote, rules.StaleLogVote},
 			Hint:  "args.Term must equal rf.currentTerm, and rf.votedFor must be nobody or args.CandidateId.",
@@ -66,12 +66,11 @@ Leave the log check as it is: that is gap 6.`,
 `,
 			Guess: `	rf.currentTerm = term
 `,
-			Rule: "When you see a higher term, adopt it, clear your vote and become a follower.",
-			Task: `"Set currentTerm = T, convert to follower." A vote is valid for
-one term only, so votedFor starts the new term as nobody.`,
+			Rule:  "When you see a higher term, adopt it, clear your vote and become a follower.",
+			Task:  `This code only adopts the term. Also reset rf.votedFor and rf.role.`,
 			Test:  "ReElection2A",
 			Rules: []rules.Rule{rules.VoteRefused, rules.StaysLeader, rules.TermNotAdopted},
-			Hint:  "Three variables change: currentTerm, votedFor and role.",
+			Hint:  "A vote is valid for one term, so rf.votedFor becomes nobody. rf.role becomes Follower.",
 		},
 		{
 			Title: "Count the votes", File: "election.go",
@@ -84,8 +83,7 @@ one term only, so votedFor starts the new term as nobody.`,
 	}
 `,
 			Rule: "Become leader only with the votes of more than half of all servers.",
-			Task: `"If votes received from majority of servers: become leader." Two
-votes are a majority of three servers. What if there are seven?`,
+			Task: `Two votes are a majority of three. What if len(rf.peers) is 7?`,
 			Test: "ManyElections2A", Rules: []rules.Rule{rules.ElectedWithoutMajority, rules.NotElected},
 			Hint: "Compare votes with len(rf.peers)/2. Exactly half, such as two of four, is not a majority.",
 		},
@@ -124,9 +122,9 @@ Which element is the highest index that a majority has reached?`,
 	}
 `,
 			Rule: "Reject AppendEntries unless your log has an entry at prevLogIndex with the term prevLogTerm.",
-			Task: `To reject, return before reply.Success is set. Optionally, tell
-the leader where to retry: see AppendEntriesReply. Going back one
-entry at a time is too slow.`,
+			Task: `Replace this if. Compare prev and prevTerm with rf.lastIndex() and
+rf.termAt(prev), and return to reject. Optionally, tell the leader
+where to retry: see AppendEntriesReply.`,
 			Test:  "FailAgree2B",
 			Rules: []rules.Rule{rules.LogNotChecked, rules.AppendRefused, rules.NoBackup, rules.SlowBackup},
 			Hint:  "The check can fail in two ways: your log is too short, or its entry at prev has a different term.",
@@ -140,8 +138,7 @@ entry at a time is too slow.`,
 `,
 			Rule: "A candidate's log is up-to-date if its last term is higher than yours, or if that term is equal " +
 				"and its log is at least as long.",
-			Task: `This code compares only the lengths of the logs. The terms of
-their last entries matter more.`,
+			Task: `This code compares only the lengths. The last terms matter more.`,
 			Test: "Rejoin2B", Rules: []rules.Rule{rules.StaleLogVote, rules.VoteRefused},
 			Hint: "Compare lastTerm with rf.termAt(rf.lastIndex()) first. The length decides only if they are equal.",
 		},
@@ -152,8 +149,7 @@ their last entries matter more.`,
 			Guess: `	if n > rf.commitIndex {
 `,
 			Rule: "Advance commitIndex to a new index only if the entry there is from your current term.",
-			Task: `The rule above has one more condition. Figure 8 of the paper shows
-what happens without it.`,
+			Task: `Add the condition on the entry's term. Figure 8 shows why.`,
 			Test: "FailNoAgree2B", Rules: []rules.Rule{rules.OldTermCommit},
 			Hint: "Compare rf.termAt(n) with rf.currentTerm.",
 		},
@@ -169,9 +165,8 @@ what happens without it.`,
 	}
 `,
 			Rule: "Save currentTerm, votedFor, snapshotIndex and the log, in this order.",
-			Task: `Encode the four values that readPersist decodes, in the same
-order, with labgob.NewEncoder(&buf). The third is snapshotIndex,
-where the log begins.`,
+			Task: `With labgob.NewEncoder(&buf), encode the four values that
+readPersist decodes, in the same order.`,
 			Test:  "Persist12C",
 			Rules: []rules.Rule{rules.VoteNotSaved, rules.TermNotSaved, rules.LogNotSaved},
 			Hint:  "Create one encoder and call its Encode method four times. readPersist, below, does the reverse.",
@@ -202,11 +197,8 @@ where the log begins.`,
 `,
 			Rule: "Skip the entries that you already have. At the first new or conflicting one, truncate your log, " +
 				"append the rest and persist.",
-			Task: `3. If an existing entry conflicts with a new one (same index but
-different terms), delete the existing entry and all that follow
-it.
-4. Append any new entries not already in the log.
-This code deletes too much. What if an old request arrives late?`,
+			Task: `This code deletes too much: an old request can arrive late. An entry
+conflicts only if your log has another term at its index.`,
 			Test: "UnreliableAgree2C",
 			Rules: []rules.Rule{rules.OldAppendTruncates, rules.HeartbeatTruncates,
 				rules.ConflictKept, rules.AcknowledgedLost},
@@ -216,12 +208,14 @@ This code deletes too much. What if an old request arrives late?`,
 	}
 }
 
-// Help holds the page's data about a gap: its cases, task, hint and reference solution.
+// Help holds the page's data about a gap: its cases, task, hint, reference solution and test.
 type Help struct {
 	gapcases.Table
 	Rule   string `json:"rule"`
 	Hint   string `json:"hint"`
 	Answer string `json:"answer"`
+	// Test is the name of the gap's test, without its part.
+	Test string `json:"test,omitempty"`
 }
 
 // Helps returns the Help of every gap, in order.
@@ -229,7 +223,11 @@ func Helps() []Help {
 	tables := gapcases.Tables()
 	var all []Help
 	for i, g := range slices.Concat(All(), Service(), Shards()) {
-		all = append(all, Help{Table: tables[i], Rule: g.Rule, Hint: g.Hint, Answer: g.Text})
+		test := g.Test
+		if c, err := suite.Find(test); err == nil {
+			test = c.Name
+		}
+		all = append(all, Help{Table: tables[i], Rule: g.Rule, Hint: g.Hint, Answer: g.Text, Test: test})
 	}
 	return all
 }
@@ -247,15 +245,15 @@ func openGaps(gaps []Gap, from, before int) []mutants.Patch {
 	return patches
 }
 
+// headingWidth is the length to which dashes fill the first line of a gap's comment.
+const headingWidth = 70
+
 // comment returns the comment that marks the gap in the student's file. The page finds a gap by this comment's first
 // line.
 func (g Gap) comment(number int) string {
-	test := g.Test
-	if c, err := suite.Find(test); err == nil {
-		test = c.Name // the name without its part, such as 2A
-	}
 	indent := g.Text[:len(g.Text)-len(strings.TrimLeft(g.Text, "\t"))]
-	text := fmt.Sprintf("%s%s%d: %s. Then run %s.\n", indent, gapcases.Mark, number, g.Title, test)
+	heading := fmt.Sprintf("%s%d: %s ", gapcases.Mark, number, g.Title)
+	text := indent + heading + strings.Repeat("-", headingWidth-len(heading)) + "\n"
 	for line := range strings.Lines(g.Task + "\n") {
 		text += indent + "// " + line
 	}
@@ -264,6 +262,12 @@ func (g Gap) comment(number int) string {
 	}
 	return text
 }
+
+// crowdedGap matches the start of a gap's comment, if that follows a statement or another comment.
+var crowdedGap = regexp.MustCompile(`([^{\n])\n(\t*` + gapcases.Mark + `)`)
+
+// setApart puts an empty line before each gap's comment, unless that begins a block.
+func setApart(text string) string { return crowdedGap.ReplaceAllString(text, "$1\n\n$2") }
 
 // Files returns the files of the student's package with all gaps open, by name. root is the folder
 // of the module tabraft.
@@ -278,7 +282,7 @@ func Files(root string) (map[string]string, error) {
 	}
 	delete(files, "doc.go") // doc.go describes a complete Raft
 	for name, text := range files {
-		files[name] = strings.Replace(text, "package textbook\n", "package raft\n", 1)
+		files[name] = strings.Replace(setApart(text), "package textbook\n", "package raft\n", 1)
 	}
 	return files, nil
 }

@@ -1,10 +1,13 @@
 package gaps
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
+	"tabraft/raft/lab/harness/gapcases"
 	"tabraft/raft/lab/tool/mutants"
+	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
 
@@ -26,6 +29,31 @@ func TestEachGapHasItsOwnTexts(t *testing.T) {
 				t.Errorf("gap %d: %q asks no question", i+1, row.Case)
 			}
 		}
+	}
+}
+
+// A student finds a gap's task as a short comment of its own.
+func TestEachTaskIsShortAndSetApart(t *testing.T) {
+	raft, err := Files("../../../..")
+	must.Succeed(t, err)
+	service, err := ServiceFiles()
+	must.Succeed(t, err)
+	shards, err := ShardFiles()
+	must.Succeed(t, err)
+	// The pattern ends with the line after a heading and at most three lines of a task.
+	task := regexp.MustCompile(`(\{|\n)\n\t+// GAP \d+: [^.\n]+ -{3,}\n(\t+// .*\n){1,3}\t*[^/\t]`)
+	found := 0
+	for _, files := range []map[string]string{raft, service, shards} {
+		for name, text := range files {
+			marks := strings.Count(text, gapcases.Mark)
+			if good := task.FindAllString(text, -1); len(good) != marks {
+				t.Errorf("%s has %d gaps, but only these are short and set apart: %q", name, marks, good)
+			}
+			found += marks
+		}
+	}
+	if found != len(Helps()) {
+		t.Errorf("the files have %d gaps, want %d", found, len(Helps()))
 	}
 }
 

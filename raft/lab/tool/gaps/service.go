@@ -54,9 +54,8 @@ waits for this op. On a follower there is none.`,
 `,
 			Rule: "Apply a write only if its number is higher than that of the client's last write, and remember " +
 				"the new number. A duplicate still gets its result.",
-			Task: `A client that gets no reply retries with the same op.Number, so
-the log can contain a write twice. Use kv.last to remember the
-number of each client's last write.`,
+			Task: `A retry has the same op.Number, so the log can have a write twice.
+Keep the number of each client's last write in kv.last.`,
 			Test:  "Unreliable4A",
 			Hint:  "Compare op.Number with kv.last[op.Client]. If it is higher, store it there and apply the write.",
 			Kinds: []rules.Kind{kvsuite.Contradiction, kvsuite.NoAnswer},
@@ -90,9 +89,8 @@ been replaced or has just restarted. Do as PutAppend does.`,
 `,
 			Rule: "Keep waiting only while you are the leader in the term in which you started the operation. " +
 				"Otherwise tell the client to retry.",
-			Task: `This server is no longer the leader, yet it reports success. The
-next leader may overwrite the entry. The end of the function has
-the right reply.`,
+			Task: `This code reports success, but the next leader may overwrite the
+entry. The end of the function has the right reply.`,
 			Test:  "OnePartition4A",
 			Hint:  "Do not return here. Let the loop end when leads is false or now differs from term.",
 			Kinds: []rules.Kind{kvsuite.Contradiction, kvsuite.NoAnswer},
@@ -104,9 +102,8 @@ the right reply.`,
 		}
 `,
 			Rule: "Take a snapshot when Raft's state has reached maxraftstate bytes, unless maxraftstate is -1.",
-			Task: `kv.persister.RaftStateSize() returns the size of Raft's state.
-kv.snapshot() encodes the store. Pass it to kv.rf.Snapshot, with
-the index of the op that was just applied.`,
+			Task: `kv.persister.RaftStateSize() is the size of Raft's state. Call
+kv.rf.Snapshot with the index of this op and kv.snapshot().`,
 			Test: "SnapshotSize4B",
 			Hint: "Check that kv.maxraftstate is not -1 and that the size has reached it. Then call kv.rf.Snapshot " +
 				"with msg.CommandIndex and kv.snapshot().",
@@ -136,7 +133,7 @@ func ServiceFiles() (map[string]string, error) {
 	}
 	named := map[string]string{}
 	for name, text := range files {
-		named[Plain+"/"+name] = text
+		named[Plain+"/"+name] = setApart(text)
 	}
 	return named, nil
 }

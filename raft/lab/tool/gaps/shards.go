@@ -59,11 +59,8 @@ func Shards() []Gap {
 `,
 			Rule: "Move every shard whose group changes before you publish the new configuration, and stop if a " +
 				"move fails.",
-			Task: `The code below publishes and deletes, but moves nothing yet.
-Add a loop above it, like the one that deletes:
-1. For each shard whose group changes, call
-sck.move(shard, old, cfg), which freezes and installs it.
-2. Return if that is false: another controller has taken over.`,
+			Task: `Nothing is moved yet. Add a loop here, like the one that deletes.
+Call sck.move(shard, old, cfg) in it, and return if that is false.`,
 			Test: "JoinBasic5A",
 			Hint: "Copy the loop that deletes to the top of the function, and replace the body of its if with: " +
 				"if !sck.move(shard, old, cfg) { return }",
@@ -98,9 +95,8 @@ sck.move(shard, old, cfg), which freezes and installs it.
 		return reply
 `,
 			Rule: "Answer Get and Put only for a shard that your group serves. Having its frozen data is not enough.",
-			Task: `This code answers whenever the group has a shard's data, but
-during a move two groups have it. Which field of the type shard,
-above, says that this group may answer?`,
+			Task: `During a move, two groups have a shard's data. Which field of the
+type shard, above, says that this group may answer?`,
 			Test:  "JoinLeave5B",
 			Hint:  "A frozen shard still has its data, but s.serves is false. Get and Put need the same condition.",
 			Kinds: []rules.Kind{rules.RuleBroken, kvsuite.NotSharded, kvsuite.Contradiction},
@@ -124,9 +120,8 @@ above, says that this group may answer?`,
 			Rule: "Install a shard only for a newer configuration. Acknowledge a repeated request without changing " +
 				"anything, and reject an older one.",
 			Task: `num is the configuration of this request, and s.num that of the
-shard's last move here. A shard can come back later, a request can
-be repeated after clients have written, and an old request can
-arrive late.`,
+shard's last move here. A shard can come back, and a request can
+be repeated or arrive late.`,
 			Test: "JoinLeaveBasic5A",
 			Hint: "There are three cases: num < s.num returns ErrWrongGroup, num == s.num changes nothing, and num " +
 				"> s.num installs the state.",
@@ -162,9 +157,8 @@ repeats the request. What does this code answer then?`,
 `,
 			Rule: "When a controller starts and the next configuration is newer than the current one, finish that " +
 				"change.",
-			Task: `A controller can crash in the middle of a change. Read the current
-and the next configuration, as ChangeConfigTo does, and finish the
-change with sck.change.`,
+			Task: `Read the current and the next configuration, as ChangeConfigTo
+does, and finish the change with sck.change.`,
 			Test: "RecoverCtrler5B",
 			Hint: "sck.read(currentKey) returns the current configuration and the version that sck.change needs. " +
 				"Compare its Num with that of sck.read(nextKey).",
@@ -215,7 +209,7 @@ func ShardFiles() (map[string]string, error) {
 	}
 	named := map[string]string{}
 	for name, text := range files {
-		text = inModule(submission.Module, text)
+		text = inModule(submission.Module, setApart(text))
 		text = strings.Replace(text, `"tabraft/raft/lab/textbook"`, `"`+submission.Module+`"`, 1)
 		formatted, err := format.Source([]byte(text)) // sorts the imports
 		if err != nil {

@@ -11,7 +11,7 @@ export function foldSolvedGaps({ files, gaps }: Model, editor: CodeEditor): void
   gaps.changed.on(() => {
     const steps = gaps.steps(),
       current = gaps.current(steps);
-    for (const { number, done, file, line } of steps) {
+    for (const { number, title, done, file, line } of steps) {
       if (!done || number === current?.number || folded.has(number)) continue;
       folded.add(number);
       const lines = files.read(file)!.split("\n"),
@@ -20,8 +20,9 @@ export function foldSolvedGaps({ files, gaps }: Model, editor: CodeEditor): void
       const isInstruction = (text = "") => text.trim().startsWith("//") && given.includes(`${text.trim()}\n`);
       let last = line;
       while (isInstruction(lines[last]) && !lines[last]!.includes("// GAP")) last++;
-      const column = lines[line - 1]!.indexOf(" Then run ") + 1;
-      if (column > 0) editor.fold({ file, line, column }, last);
+      const heading = `GAP ${number}: ${title}`,
+        start = lines[line - 1]!.indexOf(heading);
+      if (start >= 0) editor.fold({ file, line, column: start + heading.length + 1 }, last);
     }
   });
 }

@@ -1,12 +1,16 @@
 // Finds the gaps of raft/lab/tool/gaps in the student's files. Each gap is identified by its comment:
 //
+//   // GAP 3: Count the votes ----------
+//
+// Work from older versions has another form, which also names the gap's test:
+//
 //   // GAP 3: Count the votes. Then run ManyElections.
 
 import type { Code } from "../../pictures/recording";
 import type { BrokenRule } from "../run/runs";
 import type { SourceFile } from "../editor/source";
 
-const comment = /\/\/ GAP (\d+): (.+?)\. Then run (\w+)\./;
+const comment = /\/\/ GAP (\d+): (.+?)(?: ---|\. Then run (\w+)\.)/;
 
 export interface Gap {
   number: number;
@@ -26,8 +30,8 @@ export interface Gap {
   within: string;
 }
 
-/** Returns the gaps in files, ordered by number. */
-export function findGaps(files: readonly SourceFile[]): Gap[] {
+/** Returns the gaps in files, ordered by number. `testOf` returns the test of a gap whose comment names none. */
+export function findGaps(files: readonly SourceFile[], testOf?: (gap: number) => string | undefined): Gap[] {
   const gaps: Gap[] = [];
   for (const { name, text } of files) {
     const lines = text.split("\n");
@@ -39,7 +43,9 @@ export function findGaps(files: readonly SourceFile[]): Gap[] {
           .slice(0, i)
           .reverse()
           .find((earlier) => earlier.startsWith("func ")) ?? "";
-      gaps.push({ number: Number(found[1]), title: found[2]!, test: found[3]!, within, ...extentOf(name, lines, i) });
+      const number = Number(found[1]),
+        test = found[3] ?? testOf?.(number) ?? "";
+      gaps.push({ number, title: found[2]!, test, within, ...extentOf(name, lines, i) });
     }
   }
   return gaps.sort((a, b) => a.number - b.number);
@@ -83,7 +89,7 @@ export class GapList {
     readonly given: readonly Gap[],
     readonly rules: readonly (readonly string[])[],
   ) {
-    const found = findGaps(files);
+    const found = findGaps(files, (number) => given.find((gap) => gap.number === number)?.test);
     this.gaps = [...found, ...gapsWithoutComment(files, found, given)].sort((a, b) => a.number - b.number);
   }
 

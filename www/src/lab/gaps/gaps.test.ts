@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 
 import { findGaps, GapList } from "./gap-list";
@@ -46,6 +47,26 @@ test("a gap counts as changed only if the code below its own comment differs", (
       [2, "raft.go", 4, false],
       [3, "election.go", 4, false],
     ],
+  );
+});
+
+test("the gaps of each released version are found, with their tests", () => {
+  const folder = "www/e2e/testdata/released",
+    names = readdirSync(folder).map((release) => `${folder}/${release}/myraft.txtar`);
+  assert.ok(names.some(existsSync));
+  for (const name of names.filter(existsSync)) {
+    const text = readFileSync(name, "utf8"),
+      gaps = findGaps([{ name, text }]);
+    assert.equal(gaps.length, text.match(/\/\/ GAP /g)!.length, name);
+    assert.deepEqual([gaps[0]!.title, gaps[0]!.test], ["When to vote", "InitialElection"], name);
+  }
+});
+
+test("a student's own comment about a gap is not taken for one", () => {
+  const some = list("\t// GAP 1: done. Next is gap 2.\n\tgrant := true", "\treturn true", "\tif votes < 2 {");
+  assert.deepEqual(
+    some.gaps.map(({ number }) => number),
+    [1, 2, 3],
   );
 });
 

@@ -49,6 +49,8 @@ const triesBeforeSolution = 3;
 export class Gaps {
   /** Emitted when the current gap changes, or when gaps have been checked. */
   readonly changed = new Emitter();
+  /** True while the cases of the last build run. They can outlast the tests, because they may need a second build. */
+  isChecking = false;
   readonly #starterFiles: readonly SourceFile[];
   readonly #starterGaps: readonly Gap[];
   /** For each gap, the rules that a mistake in it can violate. */
@@ -78,9 +80,10 @@ export class Gaps {
     const services = Object.values(lab.services),
       ofServices = services.flatMap((service) => service.gaps);
     this.#starterFiles = [lab.starts[0]!, ...services].flatMap(({ files }) => files);
-    this.#starterGaps = findGaps(this.#starterFiles);
+    this.#starterGaps = findGaps(this.#starterFiles, (number) => this.helpOf(number)?.test);
     this.#rules = [...lab.gaps, ...ofServices.map(({ kinds }) => kinds)];
     runs.due = (tests) => this.#due(tests);
+    runs.featured = () => this.inProgress?.test;
     runs.started.on(() => {
       const { number } = this.current() ?? { number: 0 };
       this.#runCounts.set(number, (this.#runCounts.get(number) ?? 0) + 1);
@@ -219,12 +222,15 @@ export class Gaps {
     this.#checking.abort();
     this.#checking = new AbortController();
     const { signal } = this.#checking;
+    this.isChecking = gaps.length > 0;
     if (gaps.length === 0) {
       [this.#answers, this.#untestable] = [new Map(), new Map()];
       return;
     }
     const answers = await this.#runCases(gaps, program, builds, signal).catch(() => undefined);
-    if (!answers || signal.aborted) return;
+    if (signal.aborted) return;
+    this.isChecking = false;
+    if (!answers) return this.changed.emit();
     this.#answers = new Map(
       gaps.flatMap(({ number, text }) => {
         const found = answers.find(({ gap }) => gap === number),

@@ -71,12 +71,8 @@ function recordFailures(model: Model): void {
   // Until this page has compiled the code, the failure that the previous page recorded stands.
   let isJudged = false;
   let timer: ReturnType<typeof setTimeout> | undefined;
-  // The gaps' cases can take longer than the tests, if they need a second build.
-  let checksUnderWay = 0;
-  builds.built.on(() => checksUnderWay++);
-  model.checked.on(() => (checksUnderWay = Math.max(0, checksUnderWay - 1)));
   const record = () => {
-    const isSettled = isJudged && checksUnderWay === 0 && runs.idle && !runs.compiling;
+    const isSettled = isJudged && !gaps.isChecking && runs.idle && !runs.compiling;
     if (isSettled && !isPreviousStudents(model)) noteFailure(failureOf(model));
   };
   // Between compiling and running, the page is idle for an instant.

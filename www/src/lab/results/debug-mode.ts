@@ -14,10 +14,12 @@ export class DebugMode {
   #requested = false;
   /** True while a run is being reproduced for the debugger. */
   #reproducing = false;
+  /** A decision about a test's failure, which waits for the gaps' cases. */
+  #undecided: { test: TestRuns; decide: () => void } | undefined;
 
   constructor(
     readonly runs: Runs,
-    gaps: Gaps,
+    readonly gaps: Gaps,
     files: Files,
   ) {
     runs.pinned = () => this.#requested; // a service's failure can lead into the Raft's code
@@ -25,14 +27,8 @@ export class DebugMode {
       if (this.active) runs.select(runs.selected); // run the part that is being debugged, whichever file is open
       this.close();
     });
-    runs.failed.on((test) => {
-      // Do not open the debugger if the cases of an unfinished gap explain the failure better, or if the student has
-      // edited the code since the run.
-      const gap = gaps.blamed(test);
-      // A correct service can fail on a Raft with unfilled gaps.
-      if (test.service && gaps.stepsIn("").some(({ changed }) => !changed)) return;
-      if (!test.filesChanged && !gaps.wrong && !(gap && gaps.isOpen(gap))) this.open();
-    });
+    runs.failed.on((test) => this.#afterCases(test, () => this.#openUnlessExplained(test)));
+    gaps.changed.on(() => this.#decide());
     runs.changed.on(() => {
       if (this.active) return;
       this.#requested = false;
@@ -54,6 +50,7 @@ export class DebugMode {
 
   close(): void {
     this.#requested = this.#reproducing = false;
+    this.#undecided = undefined;
     this.#emit();
   }
 
@@ -69,10 +66,40 @@ export class DebugMode {
     else await this.#openDuring(() => this.runs.repeat(test, shown.seed));
   }
 
-  /** Runs a test with a seed. The debugger is open meanwhile, and stays open if the test fails. */
+  /**
+   * Runs a test with a seed. The debugger is open meanwhile, and stays open if the test fails, unless the student has
+   * edited the code and a gap now fails its cases.
+   */
   async reproduce(test: TestRuns, seed: number, ofLink = false): Promise<void> {
+    const isEdited = !ofLink && test.filesChanged;
     this.runs.select(test);
     await this.#openDuring(() => (ofLink ? this.runs.reproduce(test, seed) : this.runs.run(test, seed)));
+    if (isEdited) this.#afterCases(test, () => this.gaps.wrong && this.close());
+  }
+
+  /**
+   * Opens the debugger on a failure, unless the cases of an unfinished gap explain it better, or the student has edited
+   * the code since the run.
+   */
+  #openUnlessExplained(test: TestRuns): void {
+    const { gaps } = this,
+      gap = gaps.blamed(test);
+    // A correct service can fail on a Raft with unfilled gaps.
+    if (test.service && gaps.stepsIn("").some(({ changed }) => !changed)) return;
+    if (test.failed && !test.filesChanged && !gaps.wrong && !(gap && gaps.isOpen(gap))) this.open();
+  }
+
+  /** Calls `decide` once the gaps' cases have run, if the student still looks at the test then. */
+  #afterCases(test: TestRuns, decide: () => void): void {
+    this.#undecided = { test, decide };
+    this.#decide();
+  }
+
+  #decide(): void {
+    if (!this.#undecided || this.gaps.isChecking) return;
+    const { test, decide } = this.#undecided;
+    this.#undecided = undefined;
+    if (this.runs.selected === test) decide();
   }
 
   async #openDuring(run: () => Promise<unknown>): Promise<void> {

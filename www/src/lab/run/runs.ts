@@ -62,6 +62,8 @@ export class Runs {
   pinned = (): boolean => false;
   /** Filters out the tests that cannot pass yet because of later gaps. */
   due = (tests: readonly TestRuns[]): readonly TestRuns[] => tests;
+  /** Names the test whose result is shown after a run of the part in which none fails. */
+  featured = (): string | undefined => undefined;
   /** Emitted when the student asks to see the selected test's result. */
   readonly revealed = new Emitter();
   #files: Files;
@@ -256,9 +258,15 @@ export class Runs {
     if (this.#waiting) return [];
     this.#waiting = true;
     this.started.emit();
-    const program = await this.#compile();
+    const featured = this.featured(),
+      program = await this.#compile();
     this.#waiting = false;
-    return program ? this.#run(this.due(this.chosen), 1) : [];
+    if (!program) return [];
+    const tests = this.due(this.chosen),
+      outcomes = await this.#run(tests, 1);
+    if (featured && this.selected?.state === "passed" && tests.includes(this.selected))
+      this.select(tests.find(({ test }) => test.name === featured) ?? this.selected);
+    return outcomes;
   }
 
   /** Shows all parts, and runs their tests `times` times. */
