@@ -30,6 +30,7 @@
 //	fields.go                finding fields by name in the student's structs
 //	numbering.go             the paper's indexes and the student's
 //	message.go               decoding requests and replies
+//	unread.go                the note about fields that were not found
 //	event.go                 events, and the log of the most recent ones
 //
 //	rule.go                  what a rule consists of, and the kinds of test failures

@@ -2,11 +2,9 @@ package rules
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 )
 
@@ -18,7 +16,7 @@ type Explanation struct {
 	Trace              string // the text diagram
 	Timeline           *Timeline
 	Code               *Code // the code that violated the rule, or nil if it is unknown
-	// Unread is a sentence about the RPCs in which the lab found no term, or "".
+	// Unread says which fields of RPCs the lab did not find, or is "".
 	Unread string
 }
 
@@ -51,10 +49,7 @@ func (o *Observer) Explain(kind Kind) Explanation {
 		e.Code = d.code
 	}
 	e.Also = o.secondaryFindings(main, kind)
-	if len(o.withoutTerm) > 0 {
-		e.Unread = fmt.Sprintf("the lab cannot tell which field of the arguments of %s is the term, so it cannot "+
-			"check those messages. Name that field Term.", strings.Join(o.withoutTerm, " or "))
-	}
+	e.Unread = o.unreadText()
 	return e
 }
 

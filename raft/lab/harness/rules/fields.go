@@ -2,6 +2,7 @@ package rules
 
 import (
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -28,8 +29,6 @@ var (
 	termWords     = []string{"term"}
 	snapshotWords = []string{"incl", "snap"}
 	prevWords     = []string{"pre", "perv"}
-	// successWords are the names of a reply's success flag, the most likely first.
-	successWords = []string{"grant", "succ", "vote", "ok", "accept"}
 
 	termName = namePattern{[][]string{termWords},
 		[]string{"last", "log", "pre", "perv", "entry", "incl", "snap", "confl", "commit", "xterm", "index",
@@ -44,12 +43,19 @@ var (
 	snapTermName  = namePattern{[][]string{termWords, snapshotWords}, nil}
 	entryTermName = namePattern{[][]string{termWords}, snapshotWords}
 	preVoteName   = namePattern{[][]string{prevWords}, nil}
-	// refusalName matches a flag that is true in a negative reply.
-	refusalName = namePattern{[][]string{{"refus", "reject", "denied", "conflict", "mismatch", "fail"}}, []string{"no"}}
+	// replyFlagName matches a flag that only a reply would have, whatever it means there.
+	replyFlagName = namePattern{[][]string{{"grant", "succ", "vote", "ok", "accept"}}, prevWords}
 	// harmlessName matches the names of extra fields, such as IDs and timestamps, that do not change the meaning of a
 	// request.
 	harmlessName = namePattern{[][]string{{"id", "index", "idx", "me", "from", "to", "commit", "len", "size", "time",
 		"seq", "trace", "ts", "term", "leader", "candi"}}, nil}
+)
+
+// The answer in a reply must have the paper's name, or a close variation of it. A part of a name is not enough: a flag
+// such as OK, HasVoted or NotGranted may mean something else, and a misread vote accuses a correct Raft.
+var (
+	grantedName = regexp.MustCompile(`^(is)?(voted?)?grant(ed)?(vote)?$`)
+	successName = regexp.MustCompile(`^(is)?(vote|append(entries)?)?succ?e(ss?|ssful|ssed|ed|eded)$`)
 )
 
 // A layout holds the positions of the known fields in a student's struct type. A missing field has position -1.
@@ -64,9 +70,8 @@ type layout struct {
 	slice                   int   // any slice except []byte
 	containers              []int // fields that may hold entries in an unknown encoding
 	unknown                 []int // scalar fields that may change the meaning of a RequestVote
-	success                 int   // VoteGranted, Success, or the only bool field
-	namedSuccess            bool  // success was found by its name, so the struct is a reply
-	negated                 bool  // success is the only bool field, and its name shows that true means a rejection
+	granted, success        int   // VoteGranted, and either that field or else Success
+	isReply                 bool  // the struct has a flag that a request would not have
 }
 
 var layouts sync.Map // reflect.Type -> *layout
@@ -80,12 +85,12 @@ func layoutOf(t reflect.Type) *layout {
 		term: number(termName), lastIndex: number(lastIndexName), lastTerm: number(lastTermName),
 		prevIndex: number(prevIndexName), prevTerm: number(prevTermName), commit: number(commitName),
 		snapIndex: number(snapIndexName), snapTerm: number(snapTermName), preVote: findField(t, preVoteName, isBool),
-		success: -1, entries: -1, entryTerm: -1, entryCommand: -1, slice: -1,
+		granted: -1, success: -1, entries: -1, entryTerm: -1, entryCommand: -1, slice: -1,
+		isReply: findField(t, replyFlagName, isBool) >= 0,
 	}
 	if f, ok := t.FieldByName("Term"); ok && len(f.Index) == 1 && isInt(f.Type) { // rather than an earlier PTerm
 		l.term = f.Index[0]
 	}
-	bools := 0
 	for i := range t.NumField() {
 		switch f := t.Field(i); {
 		case !f.IsExported():
@@ -93,8 +98,7 @@ func layoutOf(t reflect.Type) *layout {
 			l.slice = i
 			l.findEntries(i, f.Type.Elem())
 		case isBool(f.Type):
-			bools++
-			l.success = i
+			l.findAnswer(i, normalize(f.Name))
 			l.unknown = append(l.unknown, i)
 		case slices.Contains(containerKinds, f.Type.Kind()):
 			l.containers = append(l.containers, i)
@@ -102,21 +106,21 @@ func layoutOf(t reflect.Type) *layout {
 			l.unknown = append(l.unknown, i)
 		}
 	}
-	if bools > 1 {
-		l.success = -1
-	}
-	for _, word := range slices.Backward(successWords) {
-		if i := findField(t, namePattern{[][]string{{word}}, prevWords}, isBool); i >= 0 {
-			l.success, l.namedSuccess = i, true
-		}
-	}
-	l.negated = l.success >= 0 && !l.namedSuccess && refusalName.matches(normalize(t.Field(l.success).Name))
 	layouts.Store(t, l)
 	return l
 }
 
 var containerKinds = []reflect.Kind{
 	reflect.Slice, reflect.Map, reflect.Array, reflect.Struct, reflect.Pointer, reflect.Interface,
+}
+
+// findAnswer checks whether field i, a bool, is the answer of a reply, and records its position if so.
+func (l *layout) findAnswer(i int, name string) {
+	if grantedName.MatchString(name) {
+		l.granted, l.success = i, i
+	} else if successName.MatchString(name) && l.granted < 0 {
+		l.success = i
+	}
 }
 
 // findEntries checks whether field i, a slice of elem, holds the log entries, and records its position if so. That is

@@ -1,6 +1,10 @@
 package rules
 
-import "testing"
+import (
+	"reflect"
+	"strings"
+	"testing"
+)
 
 func TestFieldsOfEmbeddedStructsAreRead(t *testing.T) {
 	type Header struct{ Term, From int }
@@ -16,10 +20,10 @@ func TestFieldsOfEmbeddedStructsAreRead(t *testing.T) {
 	if a.kind != appendEntries || a.term != 3 || a.index != 7 || a.logTerm != 2 {
 		t.Errorf("request: %+v", a)
 	}
-	if r := readReply(&result{&Header{Term: 4}, true}, 0); r.term != 4 || !r.yes {
+	if r := readReply(appendEntries, &result{&Header{Term: 4}, true}, 0); r.term != 4 || !r.yes {
 		t.Errorf("reply: %+v", r)
 	}
-	if r := readReply(&result{}, 0); r != (reply{}) {
+	if r := readReply(appendEntries, &result{}, 0); r != (reply{}) {
 		t.Errorf("empty reply: %+v", r)
 	}
 }
@@ -41,5 +45,62 @@ func TestAppendEntriesWithASnapshotIsNotRead(t *testing.T) {
 func TestPackedFieldIsNoTerm(t *testing.T) {
 	if _, l := structOf(struct{ TermAndSuccess int64 }{}); l.term >= 0 {
 		t.Error("the field is taken for a term")
+	}
+}
+
+// replyWith returns a reply of term 1 in which the named flags are true.
+func replyWith(flags string) any {
+	fields := []reflect.StructField{{Name: "Term", Type: reflect.TypeFor[int]()}}
+	for name := range strings.FieldsSeq(flags) {
+		fields = append(fields, reflect.StructField{Name: name, Type: reflect.TypeFor[bool]()})
+	}
+	v := reflect.New(reflect.StructOf(fields)).Elem()
+	v.Field(0).SetInt(1)
+	for i := 1; i < len(fields); i++ {
+		v.Field(i).SetBool(true)
+	}
+	return v.Interface()
+}
+
+func TestOnlyThePapersNamesAreReadAsAnAnswer(t *testing.T) {
+	for _, c := range []struct {
+		kind   rpcKind
+		isRead bool
+		flags  []string
+	}{
+		{requestVote, true, []string{"VoteGranted", "Granted", "IsVoteGranted", "Vote_Granted", "GrantVote", "Success",
+			"OK VoteGranted"}},
+		{requestVote, false, []string{"Answered", "OK", "HasVoted", "Agree OK", "Accepted", "Refused", "NotGranted",
+			"Ungranted", "AlreadyGranted", "GrantedElsewhere", "Success Vote"}},
+		{appendEntries, true, []string{"Success", "Sucess", "Succeeded", "Conflict Success"}},
+		{appendEntries, false, []string{"OK", "Conflict", "NoConflict", "Unsuccessful", "NoSuccess", "IsSuccessor"}},
+	} {
+		for _, flags := range c.flags {
+			if r := readReply(c.kind, replyWith(flags), 0); r.yes != c.isRead || r.no || r.opaque == c.isRead {
+				t.Errorf("a reply to %v with %s is read as %+v", c.kind, flags, r)
+			}
+		}
+	}
+}
+
+func TestReplyWithoutAKnownAnswerGetsANoteAndNoFinding(t *testing.T) {
+	for _, c := range []struct{ vote, acknowledgment, note string }{
+		{"Agree OK", "Success", "reply of Raft.RequestVote is the answer, so it cannot check those messages. " +
+			"Use a bool named VoteGranted that"},
+		{"OK", "OK", "Raft.RequestVote or Raft.AppendEntries is the answer, so it cannot check those messages. " +
+			"Use a bool named VoteGranted or Success that"},
+		{"OK", "", "named VoteGranted that"},
+	} {
+		inScenario(t, func(t *testing.T, p *scenario) {
+			p.confirmed = assumeGetState
+			p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, replyWith(c.vote))
+			p.GetStateReturned(0, 1, 1, true)
+			p.rpc(2, 1, "RequestVote", voteArgs{1, 2, 0, 0}, replyWith(c.vote))
+			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, replyWith(c.acknowledgment))
+			p.expect(t, "")
+			if e := p.Explain(NoAgreement); !strings.Contains(e.Unread, c.note) || e.Finding != nil {
+				t.Errorf("%q, %+v", e.Unread, e.Finding)
+			}
+		})
 	}
 }

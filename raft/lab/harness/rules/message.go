@@ -69,7 +69,7 @@ func readRequest(method string, args any) request {
 	if l == nil || l.term < 0 {
 		return request{}
 	}
-	if l.namedSuccess || carriesReply(name) { // some Rafts send their replies as requests
+	if l.isReply || carriesReply(name) { // some Rafts send their replies as requests
 		return request{}
 	}
 	r := request{term: intField(v, l.term), bare: v.NumField() <= 2 && len(l.containers) == 0 && l.slice < 0}
@@ -175,8 +175,8 @@ type reply struct {
 	opaque  bool // the outcome is in an unknown form, such as a string
 }
 
-// readReply decodes a reply and adds termShift to its term.
-func readReply(result any, termShift int) (r reply) {
+// readReply decodes the reply to a kind of request, and adds termShift to its term.
+func readReply(kind rpcKind, result any, termShift int) (r reply) {
 	v, l := structOf(result)
 	if l == nil || v.IsZero() {
 		return r
@@ -184,9 +184,11 @@ func readReply(result any, termShift int) (r reply) {
 	if l.term >= 0 {
 		r.term = intField(v, l.term) + termShift
 	}
-	r.opaque = l.success < 0
+	// Beside another flag, such as Vote, Success may only say that the request was handled.
+	mayHideVote := kind == requestVote && l.granted < 0 && len(l.unknown) > 1
+	r.opaque = l.success < 0 || mayHideVote
 	if !r.opaque {
-		r.yes = v.Field(l.success).Bool() != l.negated
+		r.yes = v.Field(l.success).Bool()
 		r.no = !r.yes
 	}
 	return r

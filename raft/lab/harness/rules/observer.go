@@ -31,7 +31,7 @@ type Observer struct {
 	stopped     bool // the test has failed, so later events are ignored
 	panicked    any  // if not nil, a checker has panicked, and the Observer is disabled
 	largestSave int
-	withoutTerm []string // the methods whose arguments have no field that is named like a term
+	unread      []unreadField
 }
 
 // New returns an Observer for a test that is starting.

@@ -1,10 +1,6 @@
 package rules
 
-import (
-	"slices"
-
-	"tabraft/raft/lab/labrpc"
-)
+import "tabraft/raft/lab/labrpc"
 
 // RPC observes one step of an RPC. It ignores RPCs that are not between two servers of its group.
 func (o *Observer) RPC(e labrpc.Event) {
@@ -28,7 +24,10 @@ func (o *Observer) RPC(e labrpc.Event) {
 		case e.Step == labrpc.Delivered:
 			o.onDelivered(c, to, e.Args)
 		case e.Step == labrpc.Handled:
-			c.handled, c.reply = true, readReply(e.Reply, o.events.termShift)
+			c.handled, c.reply = true, readReply(c.kind, e.Reply, o.events.termShift)
+			if c.reply.opaque {
+				o.noteWithoutAnswer(c.kind, e)
+			}
 			if to.isRunning(c.toIncarnation) {
 				o.record(c.to, c.from, event{
 					kind: handled, call: e.Call, args: c.request, reply: c.reply, entries: c.entries, code: stack{e.Code},
@@ -66,16 +65,6 @@ func (o *Observer) newCall(e labrpc.Event, incarnation int, s, to *server, code 
 	o.inFlight[e.Call] = c
 	o.record(c.from, c.to, event{kind: sent, call: e.Call, args: c.request, code: c.stack})
 	return c
-}
-
-// noteWithoutTerm remembers the method of a request in which no field is named like a term.
-func (o *Observer) noteWithoutTerm(e labrpc.Event) {
-	const maxMethods = 4
-	_, l := structOf(e.Args)
-	isNew := len(o.withoutTerm) < maxMethods && !slices.Contains(o.withoutTerm, e.Method)
-	if isNew && (l == nil || l.term < 0) {
-		o.withoutTerm = append(o.withoutTerm, e.Method)
-	}
 }
 
 // onSentAfterCrash is called when a request arrives that s sent after it had crashed. The tester of 2025 reconnects

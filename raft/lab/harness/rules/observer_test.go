@@ -397,7 +397,7 @@ func TestFieldNames(t *testing.T) {
 		if a := readRequest("Raft.Odd", odd); a.kind != unknownRPC {
 			t.Errorf("%v: %+v", odd, a)
 		}
-		readReply(odd, 0)
+		readReply(requestVote, odd, 0)
 	}
 	type pre struct {
 		Term, CandidateId, LastLogIndex, LastLogTerm int

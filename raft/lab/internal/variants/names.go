@@ -39,6 +39,14 @@ var nameVariants = []Variant{
 			patch("", "Success", "OK"),
 			patch("", "VoteGranted", "OK"),
 		}},
+	{Name: "ok-beside-the-vote", Belief: "Agree is the vote, and OK says that the request's term was current.",
+		Patches: []Patch{
+			patch("election.go", "VoteGranted bool", "Agree, OK bool"),
+			patch("election.go", "!reply.VoteGranted", "!reply.OK || !reply.Agree"),
+			patch("election.go", "reply.VoteGranted = true", "reply.Agree = true"),
+			patch("election.go", "reply.Term = rf.currentTerm",
+				"reply.Term, reply.OK = rf.currentTerm, args.Term == rf.currentTerm"),
+		}},
 	{Name: "numeric-reply-status", Belief: "A reply has a status: 1 for success, 2 for failure.",
 		Patches: []Patch{
 			patch("follower.go", "Success bool", "State   int"),

@@ -6,6 +6,7 @@ import type { Timeline } from "../../pictures/timeline";
 import { Trace } from "../../pictures/trace";
 import { count } from "../../ui/labels";
 import { analyze } from "../results/evidence";
+import { sentences } from "../results/verdict";
 import type { Finding } from "../protocol";
 
 /** The JSON of grade.Report in raft/lab/tool/grade. */
@@ -57,6 +58,7 @@ interface Failure {
   finding?: Finding;
   story?: Timeline;
   stacks?: string;
+  unread?: string;
   code?: { file: string; line: number; func: string };
 }
 
@@ -302,6 +304,7 @@ function explanation({ lines }: Scorecard, { message, harm, code, ...failure }: 
       ...(text ? [h("pre", {}, text)] : []),
     );
   }
+  if (failure.unread) parts.push(h("p", {}, sentences(failure.unread)));
   const hints = finding?.hints ?? [];
   if (hints.length > 0) {
     parts.push(h("h3", {}, "Hints"), h("ol", { class: "hints" }, ...hints.map((hint) => h("li", {}, hint))));
