@@ -43,6 +43,8 @@ var (
 	snapTermName  = namePattern{[][]string{termWords, snapshotWords}, nil}
 	entryTermName = namePattern{[][]string{termWords}, snapshotWords}
 	preVoteName   = namePattern{[][]string{prevWords}, nil}
+	// candidateName matches a number that belongs into a RequestVote, and not into an AppendEntries.
+	candidateName = namePattern{[][]string{{"candi", "lastlog"}}, nil}
 	// replyFlagName matches a flag that only a reply would have, whatever it means there.
 	replyFlagName = namePattern{[][]string{{"grant", "succ", "vote", "ok", "accept"}}, prevWords}
 	// harmlessName matches the names of extra fields, such as IDs and timestamps, that do not change the meaning of a
@@ -65,6 +67,8 @@ type layout struct {
 	prevIndex, prevTerm     int
 	snapIndex, snapTerm     int
 	commit, preVote         int
+	candidate               int   // any field that describes a candidate
+	data                    int   // a []byte, such as a snapshot
 	entries                 int   // a slice of structs that have a term
 	entryTerm, entryCommand int   // positions within such a struct
 	slice                   int   // any slice except []byte
@@ -86,6 +90,7 @@ func layoutOf(t reflect.Type) *layout {
 		prevIndex: number(prevIndexName), prevTerm: number(prevTermName), commit: number(commitName),
 		snapIndex: number(snapIndexName), snapTerm: number(snapTermName), preVote: findField(t, preVoteName, isBool),
 		granted: -1, success: -1, entries: -1, entryTerm: -1, entryCommand: -1, slice: -1,
+		candidate: number(candidateName), data: findField(t, namePattern{}, isBytes),
 		isReply: findField(t, replyFlagName, isBool) >= 0,
 	}
 	if f, ok := t.FieldByName("Term"); ok && len(f.Index) == 1 && isInt(f.Type) { // rather than an earlier PTerm
@@ -94,7 +99,7 @@ func layoutOf(t reflect.Type) *layout {
 	for i := range t.NumField() {
 		switch f := t.Field(i); {
 		case !f.IsExported():
-		case f.Type.Kind() == reflect.Slice && f.Type.Elem().Kind() != reflect.Uint8:
+		case f.Type.Kind() == reflect.Slice && !isBytes(f.Type):
 			l.slice = i
 			l.findEntries(i, f.Type.Elem())
 		case isBool(f.Type):
@@ -140,6 +145,8 @@ func (l *layout) findEntries(i int, elem reflect.Type) {
 
 func isInt(t reflect.Type) bool  { return t.Kind() >= reflect.Int && t.Kind() <= reflect.Uint64 }
 func isBool(t reflect.Type) bool { return t.Kind() == reflect.Bool }
+
+func isBytes(t reflect.Type) bool { return t.Kind() == reflect.Slice && t.Elem().Kind() == reflect.Uint8 }
 
 func findField(t reflect.Type, name namePattern, hasType func(reflect.Type) bool) int {
 	for i := range t.NumField() {

@@ -104,3 +104,38 @@ func TestReplyWithoutAKnownAnswerGetsANoteAndNoFinding(t *testing.T) {
 		})
 	}
 }
+
+func TestFieldsOfARequestOutrankTheNameOfItsMethod(t *testing.T) {
+	type flagged struct {
+		Term, PrevLogIndex, PrevLogTerm int
+		Entries                         []entry
+		HasPrevious                     bool
+	}
+	type shared struct {
+		Term, CandidateId, PrevLogIndex, PrevLogTerm int
+		Entries                                      []entry
+	}
+	type snapshot struct {
+		Term, LastLogIndex, LastLogTerm int
+		Data                            []byte
+	}
+	for _, c := range []struct {
+		method string
+		args   any
+		want   rpcKind
+	}{
+		{"AppendEntriesVote", appendArgs{}, appendEntries},
+		{"AppendEntries", flagged{HasPrevious: true}, appendEntries},
+		{"AppendBallot", voteArgs{}, requestVote},
+		{"CatchUp", snapshot{}, installSnapshot},
+		// These fields fit either kind.
+		{"RequestVote", struct{ Term, PrevLogIndex, PrevLogTerm int }{}, requestVote},
+		{"RequestVote", flagged{}, requestVote},
+		{"AskForVote", shared{}, requestVote},
+		{"AppendEntries", shared{}, appendEntries},
+	} {
+		if got := readRequest("Raft."+c.method, c.args).kind; got != c.want {
+			t.Errorf("%s with %T is read as %v", c.method, c.args, got)
+		}
+	}
+}

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// rpcKind is the kind of an RPC, guessed from the method's name and the arguments.
+// rpcKind is the kind of an RPC, guessed from its arguments and the method's name.
 type rpcKind uint8
 
 const (
@@ -72,18 +72,23 @@ func readRequest(method string, args any) request {
 	if l.isReply || carriesReply(name) { // some Rafts send their replies as requests
 		return request{}
 	}
-	r := request{term: intField(v, l.term), bare: v.NumField() <= 2 && len(l.containers) == 0 && l.slice < 0}
+	hasList := l.slice >= 0 || len(l.containers) > 0
+	r := request{term: intField(v, l.term), bare: v.NumField() <= 2 && !hasList}
 	mayAppend := l.slice >= 0 || l.prevIndex >= 0
 	hasLast := !mayAppend && l.lastIndex >= 0 && l.lastTerm >= 0
+	// The fields outrank the method's name, unless one struct may serve for votes as well.
+	onlyAppends := l.prevIndex >= 0 && hasList && l.candidate < 0 && name != "requestvote"
+	mayVote := strings.Contains(name, "vote") && !onlyAppends
+	maySnapshot := strings.Contains(name, "snap") || strings.Contains(name, "install") || l.data >= 0 && !mayVote
 	switch {
-	case strings.Contains(name, "prevote") || l.preVote >= 0 && v.Field(l.preVote).Bool():
+	case !onlyAppends && (strings.Contains(name, "prevote") || l.preVote >= 0 && v.Field(l.preVote).Bool()):
 		r.kind = preVote
 	case l.snapIndex >= 0 && l.slice < 0:
 		r.kind, r.index, r.logTerm = installSnapshot, intField(v, l.snapIndex), intField(v, l.snapTerm)
 		r.hasLog = l.snapTerm >= 0
-	case hasLast && (strings.Contains(name, "snap") || strings.Contains(name, "install")):
+	case hasLast && maySnapshot:
 		r.kind, r.index, r.logTerm, r.hasLog = installSnapshot, intField(v, l.lastIndex), intField(v, l.lastTerm), true
-	case strings.Contains(name, "vote") || hasLast:
+	case mayVote || hasLast:
 		r.kind, r.index, r.logTerm = requestVote, intField(v, l.lastIndex), intField(v, l.lastTerm)
 		r.hasLog = l.lastIndex >= 0 && l.lastTerm >= 0
 		h := fnv.New64a()
