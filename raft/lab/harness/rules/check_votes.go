@@ -119,7 +119,9 @@ func (k *voteChecker) checkGrant(c *call, s *server) {
 	// Consider only entries that s has shown it has since its last restart, because a restart may have lost its log.
 	own := s.log.lastPromised()
 	hadOwn := k.before(s.log.changedAt, c.deliveredAt) && !s.proven.olderThan(own)
-	if hadOwn && c.hasLog && c.logPosition().olderThan(own) {
+	// A late request of the leader that s already follows decides nothing, and describes that leader's earlier log.
+	isLate := s.heardLeader.term == c.term && k.leaders[c.term] == c.from
+	if hadOwn && !isLate && c.hasLog && c.logPosition().olderThan(own) {
 		k.forStaleLogs[voteRequest{c.term, c.from}] = true
 		k.violation(StaleLogVote, assumeAll, s.id, "voted in term %d for server %d, which reported an older log; "+
 			"the request had %s, but the voter had acknowledged or reported index %d of term %d",

@@ -204,6 +204,16 @@ func TestScenarios(t *testing.T) {
 			p.save(2)
 			p.rpc(2, 1, "RequestVote", voteArgs{2, 2, 0, 0}, &voteReply{2, true})
 		}},
+		"a late vote for the leader, after its first entry": {"", func(p *scenario) {
+			p.elect(0, 1)
+			p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}}}, &appendReply{1, true})
+			p.rpc(0, 2, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
+		}},
+		"a late vote for the leader's rival": {StaleLogVote, func(p *scenario) {
+			p.elect(0, 1)
+			p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}}}, &appendReply{1, true})
+			p.rpc(1, 2, "RequestVote", voteArgs{1, 1, 0, 0}, &voteReply{1, true})
+		}},
 		"success despite a log mismatch": {"", func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}, {1}}}, &appendReply{1, true})
