@@ -20,6 +20,22 @@ func (w headerStore) Save(raftstate, snapshot []byte) {
 	w.to.Save(raftstate, append([]byte(wrap), snapshot...))
 }
 
+// The courses' tests read SnapshotValid only from part D on.
+func TestCommandThatAlsoHasSnapshotValidFailsOnlyWithSnapshots(t *testing.T) {
+	both := bug{apply: func(in <-chan textbook.ApplyMsg, out chan<- textbook.ApplyMsg) {
+		for m := range in {
+			m.SnapshotValid = true
+			out <- m
+		}
+	}}
+	r, err := suite.Run(suite.Options{Make: both.make, Run: "BasicAgree|SnapshotBasic", Seed: 1})
+	must.Succeed(t, err)
+	commands, snapshots := r.Results[0], r.Results[1].Text("")
+	if commands.Verdict != suite.Passed || !strings.Contains(snapshots, "both CommandValid and SnapshotValid") {
+		t.Error(commands.Text(""), snapshots)
+	}
+}
+
 // The tests of 2021 did not read the saved snapshot, so some Rafts save it in their own format.
 func TestSavedSnapshotWithCustomHeader(t *testing.T) {
 	mk := func(peers []*labrpc.ClientEnd, me int, persister *tester.Persister, applyCh chan textbook.ApplyMsg) *textbook.Raft {

@@ -345,7 +345,7 @@ func Applied(applyCh, message any) {
 		index, _ = field("Index").(int)
 	}
 	switch {
-	case field("SnapshotValid") == true:
+	case field("SnapshotValid") == true && field("CommandValid") != true: // until part D, testers ignore SnapshotValid
 		index, _ = field("SnapshotIndex").(int)
 		l.tookSnapshot(index)
 		l.group.observer.AppliedSnapshot(l.id, l.number, index)

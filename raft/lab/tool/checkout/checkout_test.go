@@ -161,6 +161,13 @@ func TestFailureGetsItsRuleLineAndDiagram(t *testing.T) {
 	}
 }
 
+func TestCommandThatAlsoHasSnapshotValidCountsAsApplied(t *testing.T) {
+	tier.Lab(t)
+	files := course(t, "").Replace(t, "CommandValid: true,", "CommandValid: true, SnapshotValid: true,",
+		"LeaderCommit: rf.commitIndex,", "LeaderCommit: 0,")
+	want(t, build(t, files, "raft")(restart), suite.Failed, "applied index 1, but server", "leaderCommit 0")
+}
+
 func TestFindingDoesNotChangeTheVerdict(t *testing.T) {
 	tier.Lab(t)
 	want(t, build(t, course(t, "vote-saved-after-reply"), "raft")(restart), suite.Passed, "  good\n", "Suspected:",
