@@ -89,8 +89,8 @@ var AcknowledgedLost = define("acknowledged-entries-lost", ruleInfo{
 var LogWentBack = define("log-rolled-back", ruleInfo{
 	statement: "A server keeps the entries it has acknowledged, unless a leader's entries conflict with them.",
 	source:    "Figure 2, AppendEntries 3 (5.3)",
-	hint1:     "The server acknowledged more entries than it has now. Which message shortened its log?",
-	hint2:     "Find every line that truncates the log, and check that the new entries really conflict.",
+	hint1:     "The server acknowledged more entries than it reports now. Is its log shorter, or only the index?",
+	hint2:     "Find every line that shortens or restores the log. After a snapshot, an index includes its offset.",
 	certain:   true,
 	evidence:  []evidenceFunc{acknowledgedMore},
 })

@@ -52,21 +52,31 @@ func (k *appendChecker) onElection(c *call, s *server) {
 		return // the request says nothing about the log
 	}
 	if c.logPosition().olderThan(promised) && k.before(s.log.changedAt, k.now) && s.log.leaderTerm < c.term {
-		rule, cause := truncationRule(s.shortOfAcked, s.shortOfLog), ""
-		switch {
-		case s.log.changedAt < s.startedAt && k.cfg.Persistence:
-			rule, cause = LogNotSaved, " after a restart"
-		case rule == "":
-			rule = LogWentBack
-		default:
-			cause = truncationCauses[rule]
-		}
+		rule, cause := k.whyShorter(s)
 		k.violation(rule, assumeAll, s.id, "asked for votes with %s%s; it had acknowledged or reported index %d of term %d",
 			c.logFields(), cause, promised.index, promised.term)
 	}
 	s.log.set(c.logPosition(), false, k.now)
 	s.log.truncateFrom(c.index+1, k.now)
 	s.proven = newer(s.proven, c.logPosition())
+}
+
+// whyShorter returns the rule that s has violated if it reports less of its log than it has acknowledged, and a phrase
+// about the occasion, or "".
+func (k *appendChecker) whyShorter(s *server) (rule Rule, cause string) {
+	// With a snapshot, the log may be whole, and only its index may lack the snapshot's offset.
+	hasSnapshot := s.storage.snapshotIndex > 0 || s.possible.compacted > 0
+	isSinceRestart := s.log.changedAt < s.startedAt && k.cfg.Persistence
+	switch {
+	case isSinceRestart && hasSnapshot:
+		return LogWentBack, " after a restart"
+	case isSinceRestart:
+		return LogNotSaved, " after a restart"
+	case hasSnapshot:
+		return LogWentBack, ""
+	}
+	rule = cmp.Or(truncationRule(s.shortOfAcked, s.shortOfLog), LogWentBack)
+	return rule, truncationCauses[rule]
 }
 
 // truncationRule returns the rule that a follower violated if it truncated its log while handling the first non-nil

@@ -61,6 +61,28 @@ func TestLogScenarios(t *testing.T) {
 			p.rpc(2, 1, "RequestVote", voteArgs{2, 2, 3, 1}, &voteReply{2, true})
 			p.rpc(2, 1, "AppendEntries", appendArgs{Term: 2, LeaderId: 2, PrevLogIndex: 2, PrevLogTerm: 1, Entries: one}, &appendReply{2, true})
 		}},
+		"shorter log after a delayed request": {OldAppendTruncates, func(p *scenario) {
+			p.elect(0, 1)
+			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: two}, &appendReply{1, true})
+			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: one}, &appendReply{1, true})
+			p.rpc(1, 2, "RequestVote", voteArgs{2, 1, 1, 1}, &voteReply{2, false})
+		}},
+		"shorter log after a delayed request and a snapshot": {LogWentBack, func(p *scenario) {
+			p.elect(0, 1)
+			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: two}, &appendReply{1, true})
+			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: one}, &appendReply{1, true})
+			p.SnapshotTaken(1, 1)
+			p.rpc(1, 2, "RequestVote", voteArgs{2, 1, 1, 1}, &voteReply{2, false})
+		}},
+		"shorter log after a snapshot and a restart": {LogWentBack, func(p *scenario) {
+			p.elect(0, 1)
+			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: two}, &appendReply{1, true})
+			p.SnapshotTaken(1, 1)
+			time.Sleep(time.Millisecond)
+			p.restart(1)
+			p.incarnation = 2
+			p.rpc(1, 2, "RequestVote", voteArgs{2, 1, 1, 1}, &voteReply{2, false})
+		}},
 		"commit index past the verified entries": {CommitUnchecked, func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1, Entries: two}, &appendReply{1, true})

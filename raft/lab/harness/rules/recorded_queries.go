@@ -40,8 +40,10 @@ func queriesOf(rule Rule) []query {
 		return []query{resultOf("Snapshot"), lastRun(saves)}
 	case LogMisstated:
 		return []query{misstatedLog, sentField(logTermField), sentField(indexField), lastWrite(snapshotVar)}
-	case HeartbeatTruncates, OldAppendTruncates, AcknowledgedLost, LogWentBack:
+	case HeartbeatTruncates, OldAppendTruncates, AcknowledgedLost:
 		return []query{misstatedLog, lostEntries}
+	case LogWentBack:
+		return []query{misstatedLog, shorterSinceRestart, lostEntries}
 	case StartWaits, StartUnwritten:
 		return []query{resultOf("Start")}
 	case WrongTermReturned:

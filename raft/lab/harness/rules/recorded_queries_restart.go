@@ -46,6 +46,16 @@ func overwrittenInMake(q *chainBuilder) {
 	}
 }
 
+// shorterSinceRestart asks why a restart has changed the snapshot's index or the log, if it has.
+func shorterSinceRestart(q *chainBuilder) {
+	for _, r := range []role{snapshotVar, logVar} {
+		if q.lostInRestart(r) {
+			notPersisted(r)(q)
+			return
+		}
+	}
+}
+
 // behindSinceRestart asks for the last save of a snapshot's index, if the first entry after a restart follows that
 // index but not the snapshot that the service has restored. The applier is then right, and the two were saved apart.
 func behindSinceRestart(q *chainBuilder) {

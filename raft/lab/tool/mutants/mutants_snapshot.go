@@ -66,7 +66,7 @@ var snapshotMutants = []Mutant{
 		Patches: []Patch{{"persist.go", "rf.snapshotIndex, rf.log, rf.snapshot = snapshotIndex, log, snapshot",
 			`rf.log, rf.snapshot = log, snapshot
 	_ = snapshotIndex`}},
-		Test: "SnapshotAllCrash2D", Rule: rules.LogNotSaved},
+		Test: "SnapshotAllCrash2D", Rule: rules.LogWentBack},
 	{Name: "snapshot-term-forgotten", Belief: "lastIncludedIndex is needed, but lastIncludedTerm is not.",
 		Patches: []Patch{{"log.go", "log := []LogEntry{{Term: term}}", "log := []LogEntry{{}}"}},
 		Test:    "SnapshotInstallUnreliable2D", Rule: rules.LogMisstated},
