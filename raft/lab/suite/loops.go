@@ -110,8 +110,9 @@ func (l Loop) Message(where string) string {
 // loopFailure returns the failure of a run in which virtual time has stopped. The parameter still says for how long, in
 // real time. The parameter at is the loop that caused the stop, or nil if no loop was identified.
 func (l *Base) loopFailure(at *loop, s stacks, still time.Duration) *Failure {
-	message := fmt.Sprintf("a goroutine has been running for %v without waiting for anything: a loop that never ends?",
-		still.Round(time.Second))
+	// Loops that sleep for nanoseconds take turns, so none of them is identified.
+	message := fmt.Sprintf("virtual time has hardly advanced for %v. %s, or for a loop that never waits",
+		still.Round(time.Second), ShortSleepAdvice)
 	f := l.stuckFailure(rules.Spin, true, message)
 	f.Stacks = cmp.Or(s.text(goroutine.running), s.studentsText())
 	if at == nil {

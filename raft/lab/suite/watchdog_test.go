@@ -2,6 +2,7 @@ package suite
 
 import (
 	"runtime"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -36,6 +37,14 @@ func TestLongComputationInTheLabIsNotAnEndlessLoop(t *testing.T) {
 	must.Succeed(t, err)
 	if !r.Passed() {
 		t.Error(r.Results[0].Text(""))
+	}
+}
+
+// In the page, a sleep of nanoseconds stops virtual time for long before it reaches the limit of wakeups.
+func TestStoppedTimeWithoutALoopPointsToASleep(t *testing.T) {
+	f := newBase(Cases()[0], 1, false).loopFailure(nil, nil, SpinLimit)
+	if !strings.Contains(f.Message, "a sleep without its unit") {
+		t.Error(f.Message)
 	}
 }
 

@@ -190,12 +190,26 @@ func (m *Meter) Excess() string {
 			continue
 		}
 		message := stopMessage(fmt.Sprintf("the servers "+workLimits[w].exceeded, most))
-		if Work(w) == RPCs {
+		switch Work(w) {
+		case RPCs:
 			message += m.last.summary().text
+		case wakeups:
+			message += ". " + ShortSleepAdvice
 		}
 		return message
 	}
 	return ""
+}
+
+// ShortSleepAdvice names the usual reason for too many wakeups.
+const ShortSleepAdvice = "Look for a sleep without its unit, such as time.Sleep(50)"
+
+// WakesTooOften reports whether the run has exceeded the limit of wakeups. Real time has no such limit, because there a
+// short sleep lasts much longer than it asks for.
+//
+//go:norace
+func (m *Meter) WakesTooOften() bool {
+	return m.factor > 0 && bubbleWakeups > m.factor*workLimits[wakeups].most
 }
 
 func stopMessage(reason string) string {

@@ -33,6 +33,18 @@ func TestOnlyRPCsToAServerThatStaysBehindAreFruitless(t *testing.T) {
 	}
 }
 
+func TestTooManyWakeupsPointToASleep(t *testing.T) {
+	defer func() { bubbleWakeups = 0 }()
+	m := &Meter{factor: 1}
+	for _, beyond := range []int64{0, 1} {
+		bubbleWakeups = workLimits[wakeups].most + beyond
+		advises := strings.Contains(m.Excess(), "a sleep without its unit")
+		if advises != (beyond > 0) || m.WakesTooOften() != advises {
+			t.Errorf("%d beyond the limit: %q", beyond, m.Excess())
+		}
+	}
+}
+
 func TestUnknownTestAllowsMoreFruitlessRPCs(t *testing.T) {
 	m := &Meter{factor: workFactor("OfTheTeacher")}
 	m.SetApplied(0, 1)

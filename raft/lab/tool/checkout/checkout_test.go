@@ -261,6 +261,13 @@ func TestLoopThatNeverWaitsRunsInRealTime(t *testing.T) {
 	}
 }
 
+func TestSleepWithoutItsUnitRunsInRealTime(t *testing.T) {
+	tier.Lab(t)
+	const knownTest = "InitialElection3A" // an unknown test has ten times the limit
+	files := course(t, "").Replace(t, "time.Sleep(tick)", "time.Sleep(50)", election, knownTest)
+	want(t, build(t, files, "raft")(knownTest), suite.Passed, "in real time")
+}
+
 func TestFoldersWithoutUsableTestsAreRefused(t *testing.T) {
 	tier.Lab(t)
 	without := course(t, "")

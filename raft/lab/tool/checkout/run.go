@@ -36,7 +36,7 @@ func (p *Program) Run(ctx context.Context, test string, seed uint64) (builder.Re
 		return r, err
 	}
 	why, which := strings.ReplaceAll(r.Why, "\n", " "), "this test runs"
-	if r.Why != probe.TooSlow {
+	if !strings.HasPrefix(r.Why, probe.TooSlow) {
 		p.needsRealTime.Store(true)
 		which = "this test and the following ones run"
 	}
