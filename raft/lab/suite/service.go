@@ -119,7 +119,7 @@ func (l *lab) snapshot(s *server, lf *incarnation, index int) {
 	state := encodeState(s.log[:index+1])
 	l.mu.Unlock()
 	if rf := l.awaitRaft(lf); rf != nil {
-		l.observer.SnapshotTaken(s.id, index)
+		l.observer.SnapshotTaken(s.id, index, state)
 		l.Call(s.id, "Snapshot", func() { rf.Snapshot(index, state) })
 	}
 }
@@ -159,9 +159,14 @@ func (l *lab) applySnapshot(s *server, lf *incarnation, m raftapi.ApplyMsg) {
 		l.meter.SetApplied(s.id, s.lastApplied)
 	}
 	l.mu.Unlock()
-	l.observer.AppliedSnapshot(s.id, lf.number, m.SnapshotIndex)
-	if wrong != "" {
-		l.fail(kind, wrong)
+	l.observer.AppliedSnapshot(s.id, lf.number, m.SnapshotIndex, m.Snapshot)
+	if wrong == "" {
+		return
+	}
+	l.fail(kind, wrong)
+	if kind == rules.BadSnapshot {
+		l.observer.SnapshotRejected()
+	} else {
 		l.observer.BadApply(s.id, kind, m.SnapshotIndex, before)
 	}
 }
@@ -185,6 +190,7 @@ func (l *lab) restore(s *server, snapshot []byte) int {
 			log, err = l.unwrapSnapshot(snapshot)
 		}
 		if err != nil {
+			defer l.observer.SnapshotRejected() // after Failf, so that the finding does not replace the test's failure
 			l.Failf(rules.BadSnapshot, "server %d restarts, and the saved snapshot is not what a service gave to Snapshot: "+
 				"save it unchanged, and keep any other data in Raft's own state", s.id)
 		}

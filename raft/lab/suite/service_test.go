@@ -45,7 +45,8 @@ func TestSavedSnapshotWithCustomHeader(t *testing.T) {
 	}
 	r, err := suite.Run(suite.Options{Make: mk, Run: "SnapshotInit", Seed: 1})
 	must.Succeed(t, err)
-	if text := r.Results[0].Text(""); r.Passed() || !strings.Contains(text, "save it unchanged") {
+	if text := r.Results[0].Text(""); r.Passed() || !strings.Contains(text, "save it unchanged") ||
+		!strings.Contains(text, "saved a snapshot that no service had created") {
 		t.Error(text)
 	}
 }

@@ -13,7 +13,8 @@ import (
 	"tabraft/raft/linearizability"
 )
 
-// kinds maps the testers' usual error messages to kinds of failure. A kind affects only the explanation.
+// kinds maps the error messages of MIT's testers from 2018 to 2026 to kinds of failure. A kind affects only the
+// explanation, so a message that no rule can explain needs no row.
 var kinds = []struct {
 	words string
 	kind  rules.Kind
@@ -21,22 +22,28 @@ var kinds = []struct {
 	{`\(>1\) leaders`, rules.TwoLeaders},
 	{`expected one leader`, rules.NoLeader},
 	{`expected no leader`, rules.UnexpectedLeader},
-	{`commit index=|values do not match`, rules.ApplyDiffers},
+	{`commit index=|values .*do not match`, rules.ApplyDiffers},
 	{`apply out of order`, rules.ApplyOrder},
+	{`nil snapshot|decode error|Decode\(\) error|decode snapshot|snapshot doesn.t match`, rules.BadSnapshot},
+	{`didn.t find a value`, rules.LostCommand},
 	{`not linearizable`, rules.Contradiction},
-	{`reach agreement|decided for index`, rules.NoAgreement},
+	{`reach agreement|decided for index|cmd \d+ missing in`, rules.NoAgreement},
 	{`but no majority|committed before Start`, rules.UnexpectedCommit},
 	{`disagree on term|term changed`, rules.Unstable},
 	{`too many RPC bytes`, rules.TooManyBytes},
 	{`too many.* RPCs`, rules.TooManyRPCs},
-	{`size too large|not trimmed`, rules.LogTooLarge},
+	{`size too large|not trimmed|RaftStateSize\(\) \d+, but`, rules.LogTooLarge},
 	{`took longer than`, rules.Timeout},
 	{`(?i)did ?n.t (complete|finish)`, causes.NoAnswer},
-	{`too slowly`, causes.TooSlow},
+	{`too slowly|too few ops|few gets finished`, causes.TooSlow},
 	{`in minority`, causes.Minority},
-	{`to fail with Err|(Get|Put) err |(?i)wrong (version|number of puts)|never returned ErrMaybe`, causes.WrongAnswer},
+	{`to fail with Err|(Get|Put) (.* )?err |never returned ErrMaybe|Put shouldn.t have`, causes.WrongAnswer},
+	{`(?i)(get|put) failed|wrong (error|version|number of puts)|puts on server|skipped puts`, causes.WrongAnswer},
 	{`(?i)didn.t recover|wrong num |isn.t a member|member after leave`, causes.WrongConfig},
-	{`use too much space`, causes.StaysLarge},
+	{`(?i)(join|leave)(groups|balance)? failed|Static wrong`, causes.WrongConfig},
+	{`groups, got|missing group|invalid group|wrong servers for gid|on gid \d+ actually`, causes.WrongConfig},
+	{`larger than min|non-minimal transfer|Move should increase|(Num|Shards|Groups\)?) (is )?wrong`, causes.WrongConfig},
+	{`use too much space|state are too big`, causes.StaysLarge},
 }
 
 func kindOf(message string) rules.Kind {
@@ -98,6 +105,9 @@ func (r *Run) explain(f *suite.Failure) {
 	}
 	if last.by != nil && (f.Kind == rules.ApplyDiffers || f.Kind == rules.ApplyOrder) {
 		last.by.group.observer.BadApply(last.by.id, f.Kind, last.index, last.before)
+	}
+	if g != nil && f.Kind == rules.BadSnapshot {
+		g.observer.SnapshotRejected()
 	}
 	if service != nil {
 		service.explain(f, service.symptom(f), g)

@@ -92,11 +92,11 @@ func (o *output) failureMessage() string {
 	return firstLine(o.lastTester)
 }
 
-// lastLine returns the first line of the last write.
-func (o *output) lastLine() string {
+// lastLine returns the first line of the last write, and whether the tester wrote it.
+func (o *output) lastLine() (line string, byTester bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return firstLine(o.last)
+	return firstLine(o.last), o.last == o.lastTester
 }
 
 // timestamp matches the date and time that package log puts before a message.

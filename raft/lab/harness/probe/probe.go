@@ -202,8 +202,13 @@ func (r *Run) Ended(name string, failed, skipped bool) {
 
 // Exited is called before os.Exit, for example in log.Fatal, while the test is still running.
 func (r *Run) Exited(status int) {
-	message := cmp.Or(r.out.lastLine(), fmt.Sprintf("exit status %d", status))
-	r.finish(suite.Failed, &suite.Failure{Kind: kindOf(message), Message: "the program ended: " + message})
+	line, byTester := r.out.lastLine()
+	f := &suite.Failure{Kind: rules.BadState}
+	f.Message = "the program ended: " + cmp.Or(line, fmt.Sprintf("exit status %d", status))
+	if byTester { // a student's own "decode error" is no snapshot's
+		f.Kind = kindOf(line)
+	}
+	r.finish(suite.Failed, f)
 }
 
 // Panicked is called when a panic is about to end the program.

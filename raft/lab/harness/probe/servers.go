@@ -304,10 +304,10 @@ func GetState(raft any, term *int, leads *bool) {
 }
 
 // Snapshot is called at the beginning of the student's Snapshot.
-func Snapshot(raft any, index int) {
+func Snapshot(raft any, index int, snapshot []byte) {
 	if l := running(raft); l != nil {
 		l.tookSnapshot(index)
-		l.group.observer.SnapshotTaken(l.id, index)
+		l.group.observer.SnapshotTaken(l.id, index, snapshot)
 	}
 }
 
@@ -347,8 +347,9 @@ func Applied(applyCh, message any) {
 	switch {
 	case field("SnapshotValid") == true && field("CommandValid") != true: // until part D, testers ignore SnapshotValid
 		index, _ = field("SnapshotIndex").(int)
+		snapshot, _ := field("Snapshot").([]byte)
 		l.tookSnapshot(index)
-		l.group.observer.AppliedSnapshot(l.id, l.number, index)
+		l.group.observer.AppliedSnapshot(l.id, l.number, index, snapshot)
 	case field("CommandValid") == false, field("UseSnapshot") == true:
 		return
 	case index > 0: // ignore index 0, at which the Rafts of some courses apply a dummy entry

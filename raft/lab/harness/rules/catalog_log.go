@@ -293,7 +293,9 @@ var SnapshotLost = define("snapshot-lost", ruleInfo{
 	certain:   true,
 	explains:  ranks{ApplyOrder: 2, NoAgreement: 6},
 	causes:    []Rule{AppliedGap},
-	evidence:  []evidenceFunc{atSameServer(func(e *event) bool { return e.kind == saved && !e.hasSnapshot })},
+	evidence: []evidenceFunc{func(trigger, e *event) bool { // a trigger with a snapshot is itself the wrong save
+		return !trigger.hasSnapshot && e.server == trigger.server && e.kind == saved && !e.hasSnapshot
+	}},
 })
 
 var LogNotCompacted = define("log-not-compacted", ruleInfo{

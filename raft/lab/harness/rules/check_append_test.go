@@ -54,7 +54,7 @@ func TestLogScenarios(t *testing.T) {
 		"entries after a snapshot": {"", func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: two}, &appendReply{1, true})
-			p.SnapshotTaken(0, 2)
+			p.SnapshotTaken(0, 2, nil)
 			p.install(0, 2, 1, 2, 1)
 			p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1, PrevLogIndex: 2, PrevLogTerm: 1, Entries: one}, &appendReply{1, true})
 			p.save(2)
@@ -71,13 +71,13 @@ func TestLogScenarios(t *testing.T) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: two}, &appendReply{1, true})
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: one}, &appendReply{1, true})
-			p.SnapshotTaken(1, 1)
+			p.SnapshotTaken(1, 1, nil)
 			p.rpc(1, 2, "RequestVote", voteArgs{2, 1, 1, 1}, &voteReply{2, false})
 		}},
 		"shorter log after a snapshot and a restart": {LogWentBack, func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: two}, &appendReply{1, true})
-			p.SnapshotTaken(1, 1)
+			p.SnapshotTaken(1, 1, nil)
 			time.Sleep(time.Millisecond)
 			p.restart(1)
 			p.incarnation = 2
@@ -130,7 +130,7 @@ func TestLogScenarios(t *testing.T) {
 			p.GetStateReturned(0, 1, 2, true)
 		}},
 		"snapshot saved only once": {SnapshotLost, func(p *scenario) {
-			p.SnapshotTaken(0, 4)
+			p.SnapshotTaken(0, 4, nil)
 			p.Saved(0, 1, []byte("state"), []byte("snapshot"))
 			p.Saved(0, 1, []byte("new state"), nil)
 			p.ServerCrashed(0)

@@ -229,8 +229,6 @@ func (k *commitChecker) onBadApply(s *server, kind Kind, index, previous int) {
 		k.findContestedSince(index)
 		k.checkConflictKept(s, index)
 		report(StateMachineSafety, "applied a different command at index %d than was applied there before", index)
-	case kind == BadSnapshot:
-		report(SnapshotContent, "applied a snapshot for index %d that differs from the one the service created", index)
 	case last == snapshotApplied && index < previous:
 		report(SnapshotRollback, "applied a stale snapshot up to index %d; it had already applied index %d",
 			index, previous)

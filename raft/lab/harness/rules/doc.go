@@ -51,6 +51,7 @@
 //	check_append.go          followers and their logs
 //	check_backtracking.go    how leaders move nextIndex
 //	check_commit.go          committing and applying
+//	check_snapshots.go       the bytes and the index of a snapshot
 //	check_results.go         the term that Start and GetState return
 //	check_timing.go          the rate of heartbeats
 //	check_coverage.go        records which situations the Raft handled correctly

@@ -50,6 +50,9 @@ type event struct {
 	hasSnapshot bool   // the save includes a snapshot
 	note        string
 
+	snapshotHash  uint64 // of the snapshot that was saved or applied
+	hasWrongIndex bool   // a service had created the applied snapshot, but for another index
+
 	code stack // the student's code that caused the event
 	mark record.Mark
 }

@@ -146,7 +146,9 @@ func (l *layout) findEntries(i int, elem reflect.Type) {
 func isInt(t reflect.Type) bool  { return t.Kind() >= reflect.Int && t.Kind() <= reflect.Uint64 }
 func isBool(t reflect.Type) bool { return t.Kind() == reflect.Bool }
 
-func isBytes(t reflect.Type) bool { return t.Kind() == reflect.Slice && t.Elem().Kind() == reflect.Uint8 }
+func isBytes(t reflect.Type) bool {
+	return t.Kind() == reflect.Slice && t.Elem().Kind() == reflect.Uint8
+}
 
 func findField(t reflect.Type, name namePattern, hasType func(reflect.Type) bool) int {
 	for i := range t.NumField() {

@@ -44,6 +44,8 @@ type request struct {
 	hasCommit bool
 	opaque    bool // the entries cannot be decoded
 
+	snapshotHash uint64 // InstallSnapshot only
+
 	// variant is a hash of a RequestVote's method name and unrecognized fields. If a Raft sends RequestVote with two
 	// different hashes, one of the two forms may not be a real vote request, but for example a pre-vote.
 	variant uint64
@@ -114,6 +116,9 @@ func readRequest(method string, args any) request {
 		case slices.ContainsFunc(l.containers, func(i int) bool { return !isEmpty(v.Field(i)) }):
 			r.count = 1 // the real number of entries is unknown, but at least 1
 		}
+	}
+	if r.kind == installSnapshot && l.data >= 0 {
+		r.snapshotHash = hashBytes(v.Field(l.data).Bytes())
 	}
 	return r
 }

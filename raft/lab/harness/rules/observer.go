@@ -23,6 +23,7 @@ type Observer struct {
 	appendChecker *appendChecker
 	backtrack     *backtrackChecker
 	commitChecker *commitChecker
+	snapshots     *snapshotChecker
 	timing        *timingChecker
 	coverage      *coverageChecker
 
@@ -59,6 +60,7 @@ func New(cfg Config) *Observer {
 		cluster: c, states: make([]commitState, n), startResults: map[any][]entryID{},
 		firstApplied: map[int]firstApply{},
 	}
+	o.snapshots = &snapshotChecker{cluster: c}
 	o.timing = &timingChecker{cluster: c, links: matrix[linkTiming](n), shortest: math.MaxInt64}
 	o.coverage = &coverageChecker{c, o.timing, o.backtrack, make([]coverageState, n)}
 	return o

@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"hash/maphash"
 	"math"
 	"time"
 )
@@ -59,14 +58,6 @@ func (o *Observer) SetConnected(id int, isConnected bool) {
 	})
 }
 
-var hashSeed = maphash.MakeSeed()
-
-// hashState returns a hash of a persistent state. The empty state has hash 0.
-func hashState(state, snapshot []byte) uint64 {
-	empty := maphash.Bytes(hashSeed, nil)
-	return maphash.Bytes(hashSeed, state) ^ empty ^ 31*(maphash.Bytes(hashSeed, snapshot)^empty)
-}
-
 // Saved records that a server has persisted its state.
 func (o *Observer) Saved(id, incarnation int, state, snapshot []byte) {
 	o.observe(func() {
@@ -74,10 +65,12 @@ func (o *Observer) Saved(id, incarnation int, state, snapshot []byte) {
 		if !s.isRunning(incarnation) {
 			return
 		}
-		hasSnapshot := len(snapshot) > 0
-		o.record(id, -1, event{kind: saved, stateSize: len(state), hasSnapshot: hasSnapshot, code: o.callers()})
+		hasSnapshot, snapshotHash := len(snapshot) > 0, hashBytes(snapshot)
+		o.record(id, -1, event{
+			kind: saved, stateSize: len(state), hasSnapshot: hasSnapshot, snapshotHash: snapshotHash, code: o.callers(),
+		})
 		o.largestSave = max(o.largestSave, len(state))
-		if hash := hashState(state, snapshot); hash != s.storage.hash {
+		if hash := hashBytes(state) ^ 31*snapshotHash; hash != s.storage.hash {
 			s.storage.hash, s.storage.changedAt = hash, o.now
 			o.commitChecker.onSaved(s)
 		}
@@ -200,18 +193,21 @@ func (o *Observer) Applied(id, incarnation, index int, cmd any) {
 }
 
 // AppliedSnapshot records that a server has applied a snapshot.
-func (o *Observer) AppliedSnapshot(id, incarnation, index int) {
+func (o *Observer) AppliedSnapshot(id, incarnation, index int, snapshot []byte) {
 	o.observe(func() {
-		o.record(id, -1, event{kind: snapshotApplied, index: index})
+		hash := hashBytes(snapshot)
+		o.record(id, -1, event{kind: snapshotApplied, index: index, snapshotHash: hash})
 		if s := o.servers[id]; s.isRunning(incarnation) {
+			o.snapshots.onApplied(s, index, hash)
 			s.lastApplied, s.storage.snapshotIndex = max(s.lastApplied, index), max(s.storage.snapshotIndex, index)
 		}
 	})
 }
 
 // SnapshotTaken records that the service has passed a snapshot to its server.
-func (o *Observer) SnapshotTaken(id, index int) {
+func (o *Observer) SnapshotTaken(id, index int, snapshot []byte) {
 	o.observe(func() {
+		o.snapshots.onCreated(index, hashBytes(snapshot))
 		o.hasSnapshots = true
 		o.record(id, -1, event{kind: snapshotTaken, index: index})
 		s := o.servers[id]
@@ -221,11 +217,14 @@ func (o *Observer) SnapshotTaken(id, index int) {
 	})
 }
 
-// BadApply records that the test has just failed, because a server applied a wrong command or snapshot at index.
-// previous is the last index that the server had applied before.
+// BadApply records that the test has just failed, because a server applied a wrong command, or something out of
+// order, at index. previous is the last index that the server had applied before.
 func (o *Observer) BadApply(id int, kind Kind, index, previous int) {
 	o.checkAtEnd(func() { o.commitChecker.onBadApply(o.servers[id], kind, index, previous) })
 }
+
+// SnapshotRejected records that the test has just failed, because of a snapshot's bytes or index.
+func (o *Observer) SnapshotRejected() { o.checkAtEnd(o.snapshots.onRejected) }
 
 // Note adds an annotation from the student's Raft to the timeline. server is -1 if the note names no server.
 func (o *Observer) Note(server int, text string) {

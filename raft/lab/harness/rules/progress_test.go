@@ -231,7 +231,7 @@ func TestAgainIsSaidOnlyOfARepeatedApply(t *testing.T) {
 			if isRepeat {
 				p.Applied(0, 1, 1, 101)
 			}
-			p.AppliedSnapshot(0, 1, 5)
+			p.AppliedSnapshot(0, 1, 5, nil)
 			p.Applied(0, 1, 1, 101)
 			p.BadApply(0, ApplyOrder, 1, 5)
 			if text := fmt.Sprint(p.findings); strings.Contains(text, "applied index 1 again") != isRepeat {

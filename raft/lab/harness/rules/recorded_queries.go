@@ -54,7 +54,9 @@ func queriesOf(rule Rule) []query {
 		return []query{lastWrite(commitVar), applier}
 	case AppliedGap:
 		return []query{behindSinceRestart, overtaken, applier}
-	case SnapshotRollback, SnapshotContent:
+	case SnapshotContent:
+		return []query{wrongSnapshot}
+	case SnapshotRollback:
 		return []query{lastWrite(snapshotVar), applier}
 	case TooManyHeartbeats:
 		return []query{sendingLoop}
@@ -88,7 +90,8 @@ func lastResult(q *chainBuilder) {
 			return
 		}
 		exits := calls("Fatal", "Fatalf", "Fatalln", "Exit")(e.Site)
-		if exits || q.failure == BadState && applyMessage(e) != nil {
+		mayBeRejected := q.failure == BadState || q.failure == BadSnapshot
+		if exits || mayBeRejected && applyMessage(e) != nil {
 			q.why(e)
 			return
 		}
@@ -172,13 +175,18 @@ func (q *chainBuilder) addField(e *event, position func(*layout) int) {
 	}
 	message, l := structOf(e.mark.Message.Value().Data)
 	text := q.recorded.TextOf(&record.Value{Data: message.Field(position(l)).Interface()})
-	r := q.add(line.Line, fmt.Sprintf("the message to S%d had %s %s", e.peer, name, text))
+	q.addOrigin(source, fmt.Sprintf("the message to S%d had %s %s", e.peer, name, text))
+	later := slices.DeleteFunc(line.Step.Executions(), func(other *record.Execution) bool { return other.ID < line.ID })
+	q.addBlocker(later, assigns(name))
+}
+
+// addOrigin adds a remark about the line that set a field, or that built its struct without it.
+func (q *chainBuilder) addOrigin(field record.Ref, text string) {
+	v, r := field.Value(), q.add(field.Execution().Line, text)
 	r.only, r.isPlace = v, v == nil
 	if v != nil && v.Line > 0 { // a literal can span several lines
 		r.Code.Line = v.Line
 	}
-	later := slices.DeleteFunc(line.Step.Executions(), func(other *record.Execution) bool { return other.ID < line.ID })
-	q.addBlocker(later, assigns(name))
 }
 
 // accepted asks why the server accepted a request, despite a variable.

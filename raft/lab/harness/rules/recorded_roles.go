@@ -85,6 +85,7 @@ func termField(l *layout) int    { return l.term }
 func successField(l *layout) int { return l.success }
 func commitField(l *layout) int  { return l.commit }
 func entriesField(l *layout) int { return l.entries }
+func dataField(l *layout) int    { return l.data }
 func indexField(l *layout) int   { return firstField(l.prevIndex, l.snapIndex, l.lastIndex) }
 func logTermField(l *layout) int { return firstField(l.prevTerm, l.snapTerm, l.lastTerm) }
 

@@ -1,0 +1,88 @@
+package rules
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+
+	"tabraft/raft/lab/harness/record"
+)
+
+// This file has the queries about the bytes and the index of a snapshot.
+
+// wrongSnapshot asks where an applied snapshot got its wrong bytes or index. That is at the leader, if the server has
+// applied exactly what an InstallSnapshot brought.
+func wrongSnapshot(q *chainBuilder) {
+	apply := q.event
+	request := lastEvent(q.history, func(e *event) bool {
+		isEqual := e.args.index == apply.index && e.args.snapshotHash == apply.snapshotHash
+		return e.is(sent, installSnapshot) && e.peer == apply.server && e.at <= apply.at && isEqual
+	})
+	switch {
+	case request == nil && apply.hasWrongIndex:
+		q.addApplyField("SnapshotIndex")
+		q.addApplyField("Snapshot")
+	case request == nil || fieldName(request, dataField) == "":
+		q.addApplyField("Snapshot")
+	case apply.hasWrongIndex:
+		q.addField(request, indexField)
+		q.addField(request, dataField)
+	default:
+		q.addWrongSave(request)
+		q.addField(request, dataField)
+	}
+	if len(q.chain) == 0 {
+		applier(q)
+	}
+}
+
+// addApplyField adds the line that last assigned a field of a snapshot's ApplyMsg, or built such a message. The message
+// may have waited in a queue since, through which a recording does not follow its fields.
+func (q *chainBuilder) addApplyField(name string) {
+	e := q.lastRan(func(e *record.Execution) bool {
+		return assigns(name)(e.Site) || slices.ContainsFunc(e.Values(), isSnapshotLiteral)
+	})
+	for _, message := range e.Values() {
+		if source := message.Field(name); isSnapshotLiteral(message) && source.Execution() != nil {
+			value := &record.Value{Data: reflect.Indirect(reflect.ValueOf(message.Data)).FieldByName(name).Interface()}
+			q.addOrigin(source, fmt.Sprintf("the ApplyMsg had %s %s", name, q.recorded.TextOf(value)))
+			return
+		}
+	}
+	q.addStatement(e)
+}
+
+// isSnapshotLiteral reports whether a value is a composite literal of an ApplyMsg with SnapshotValid.
+func isSnapshotLiteral(v *record.Value) bool {
+	message := reflect.Indirect(reflect.ValueOf(v.Data))
+	if v.Kind != record.Literal || message.Kind() != reflect.Struct {
+		return false
+	}
+	valid := message.FieldByName("SnapshotValid")
+	return valid.Kind() == reflect.Bool && valid.Bool()
+}
+
+// addWrongSave adds the Save that put a request's wrong bytes into the Persister, if its sender read them from there.
+// Later saves may only have kept those bytes.
+func (q *chainBuilder) addWrongSave(request *event) {
+	if lastOf(q.ranFor(request), calls("ReadSnapshot")) == nil {
+		return
+	}
+	var first *event
+	for i, e := range slices.Backward(q.history) {
+		if e.server != request.server || e.mark.Seq > request.mark.Seq {
+			continue
+		}
+		if e.kind == snapshotTaken || e.kind == saved && e.snapshotHash != request.args.snapshotHash {
+			break
+		}
+		if e.kind == saved {
+			first = &q.history[i]
+		}
+	}
+	if first != nil {
+		leader := q.newChain(q.server(int(first.server)), first.mark.Seq)
+		lastRun(saves)(leader)
+		q.chain = append(q.chain, leader.chain...)
+	}
+}
