@@ -73,8 +73,8 @@ func (p *cachedSlice) attach(in *section) bool {
 	return false
 }
 
-// lock locks the cache. Virtual time counts calls of Lock to detect busy waits, and seeds were published before slices
-// of pointers had a cache. TryLock is not counted, so those seeds keep their runs.
+// lock locks the cache. Virtual time counts calls of Lock to detect busy waits, so one more call would change the
+// run of a seed, which links and grades rely on. A slice of pointers therefore uses TryLock, which is not counted.
 func (r *sliceCache) lock() {
 	if !r.pointers || !r.mu.TryLock() {
 		r.mu.Lock()

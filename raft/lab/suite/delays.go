@@ -21,8 +21,8 @@ const goOdds, lockOdds = 3, 12
 const FirstDelayed = 2_000_001
 
 // HasDelays reports whether a run in virtual time with this seed delays some of the student's goroutines when they
-// start or take a lock. Links and grades of earlier releases use seeds below FirstDelayed, and their runs must stay
-// reproducible. So a lower seed has delays only if it runs on all cores, where no run is reproducible anyway.
+// start or take a lock. Links and grades store seeds, so the run of a seed must never change. A seed below FirstDelayed
+// therefore has delays only if it runs on all cores, where no run is reproducible anyway.
 func HasDelays(seed uint64) bool {
 	if seed >= FirstLate {
 		return isBusy(seed)
@@ -30,7 +30,7 @@ func HasDelays(seed uint64) bool {
 	return seed >= FirstDelayed || OnAllCores(seed) && runtime.GOARCH != "wasm"
 }
 
-// FirstLate is the start of the range of seeds that model a busy computer. The page's earlier links have lower seeds.
+// FirstLate is the start of the range of seeds that model a busy computer. Lower seeds must keep their runs.
 const FirstLate = 3_000_001
 
 // isBusy reports whether runs with a seed have late requests and late wakeups. Every third seed has no delays.

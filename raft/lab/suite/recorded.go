@@ -13,8 +13,8 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-// lastSharedOrder is the highest seed that released versions of the lab's page have put into links. Up to this seed,
-// WebAssembly runs use the runtime's shared random generator: see orderSeed.
+// lastSharedOrder is the highest seed with which WebAssembly runs use the runtime's shared random generator. Links
+// store seeds, so it must never change: see orderSeed.
 const lastSharedOrder = 2_000_000
 
 // orderSeed returns the seed of the runtime's own random choices, such as those of select. It makes an instrumented
