@@ -40,6 +40,28 @@ func TestLabRunUsesTheCheckoutsOwnTests(t *testing.T) {
 	}
 }
 
+func TestLabRunShowsTheLineWhoseDelayFailsATest(t *testing.T) {
+	tier.Lab(t)
+	files := sample.Checkout(t, "../..", "")
+	files["src/raft/course_test.go"] += `func TestPrompt(t *testing.T) {
+	rf := begin(t, "").leader()
+	for range 100 {
+		time.Sleep(5 * time.Millisecond)
+		began := time.Now()
+		if rf.GetState(); time.Since(began) > 200*time.Microsecond {
+			t.Fatal("too late")
+		}
+	}
+}`
+	status, out, errs := lab(t, "run", "-seed", "3000001", "-run", "Prompt", files.Write(t))
+	for _, want := range []string{"one line was delayed", "from a recorded replay", "10 ms late at raft.go:",
+		"in (*Raft).GetState\n"} {
+		if status != exitFailed || !strings.Contains(out+errs, want) {
+			t.Fatalf("status %d, and no %q in\n%s%s", status, want, out, errs)
+		}
+	}
+}
+
 func TestRunFindsTestsByTheNamesOfOtherYears(t *testing.T) {
 	tests := []string{"InitialElection2A", "BasicAgree2B", "Mine"}
 	for pattern, want := range map[string]string{

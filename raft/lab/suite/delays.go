@@ -73,6 +73,8 @@ var (
 	delayState uint64
 	// lastWakeup is when the last delay of delayWakeup ended, in Unix nanoseconds.
 	lastWakeup int64
+	// hasDelayed is set once the run has drawn a delay.
+	hasDelayed bool
 	// studentCallCache caches rules.IsStudentCall: each element is a pc shifted left by one, with the answer in the
 	// lowest bit.
 	studentCallCache [1024]uintptr
@@ -82,7 +84,7 @@ var (
 //
 //go:norace
 func setDelays(seed uint64, test string) {
-	onGo, onLock, delayState, lastWakeup = nil, nil, mixSeed(seed, test), 0
+	onGo, onLock, delayState, lastWakeup, hasDelayed = nil, nil, mixSeed(seed, test), 0, false
 	switch {
 	case !HasDelays(seed):
 	case !isBusy(seed):
@@ -137,9 +139,17 @@ func delayWakeup(pc uintptr, function string) {
 
 // drawDelay returns a random delay below rules.MaxDelay with probability 1/odds if the caller is the student's code,
 // and otherwise 0. Other callers draw no random number, so a change to the lab does not change a seed's delays.
+func drawDelay(pc uintptr, function string, odds uint64) time.Duration {
+	if !isStudentCall(pc, function) {
+		return 0
+	}
+	return randomDelay(odds)
+}
+
+// isStudentCall is rules.IsStudentCall with a cache.
 //
 //go:norace
-func drawDelay(pc uintptr, function string, odds uint64) time.Duration {
+func isStudentCall(pc uintptr, function string) bool {
 	slot := &studentCallCache[(pc^pc>>16)%uintptr(len(studentCallCache))]
 	known := *slot
 	if known&^1 != pc<<1 {
@@ -149,10 +159,7 @@ func drawDelay(pc uintptr, function string, odds uint64) time.Duration {
 		}
 		*slot = known
 	}
-	if known&1 == 0 {
-		return 0
-	}
-	return randomDelay(odds)
+	return known&1 == 1
 }
 
 //go:norace
@@ -163,5 +170,6 @@ func randomDelay(odds uint64) time.Duration {
 	if z ^= z >> 31; z%odds != 0 {
 		return 0
 	}
+	hasDelayed = true
 	return time.Duration(z / odds % uint64(rules.MaxDelay))
 }

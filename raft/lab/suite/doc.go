@@ -70,6 +70,8 @@
 //	base.go api.go  what every run needs, also in package kvsuite: randomness, failures, calls into student code
 //	run.go bubble.go work.go last_rpcs.go watchdog.go loopcheck.go stacks.go panic.go crash.go
 //	                control of a run: virtual time, deadlocks, endless loops, panics
+//	delays.go experiment.go
+//	                the delays of a seed, and the runs that delay a single line instead
 //	recorded.go     the replay of an instrumented program: see package record
 //	suite.go gotest.go patched.go result.go
 //	                Run, Test, and their output

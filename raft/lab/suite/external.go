@@ -14,10 +14,13 @@ type External struct {
 	l *Base
 }
 
-// NewExternal prepares the process for one run. It must be called outside the run's bubble.
-func NewExternal(test string, seed uint64, real bool) External {
+// NewExternal prepares the process for one run. It must be called outside the run's bubble. experiment may be nil.
+func NewExternal(test string, seed uint64, real bool, experiment *Experiment) External {
 	prepare()
 	setDelays(seed, test)
+	if experiment != nil {
+		experiment.begin()
+	}
 	l := newBase(Case{Name: test, Service: true}, seed, false)
 	if !real {
 		l.meter.limit(test)

@@ -41,9 +41,12 @@ func (f *Failure) recording() *rules.Recording {
 	return f.Timeline.Recording
 }
 
-// FirstPlace returns the line to look at first, or nil. It is the recording's line if there is one, and otherwise Code.
-// If the recording has failed, only the line of a panic, of an endless loop or of too many RPCs is certain.
+// FirstPlace returns the line to look at first, or nil. It is the first that exists of Delayed, the recording's line
+// and Code. If the recording has failed, only the line of a panic, of an endless loop or of too many RPCs is certain.
 func (f *Failure) FirstPlace() *rules.Code {
+	if f.Delayed != nil {
+		return f.Delayed
+	}
 	if r := f.recording(); r != nil && r.Code != nil {
 		return r.Code
 	}

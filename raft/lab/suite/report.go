@@ -85,6 +85,7 @@ func (r Result) Report(replay string) string {
 		add(&head, "Harm", f.Harm)
 	}
 	add(&tail, "Note", f.Unread)
+	add(&tail, "Delays", f.Delays)
 	if f.recording() == nil {
 		add(&tail, "Replay", f.Replay)
 	}

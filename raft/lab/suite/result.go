@@ -99,6 +99,10 @@ type Failure struct {
 	Unsent []unsent.Field `json:"unsent,omitempty"`
 	// Unread says which of the Raft's RPCs the lab could not read, and so could not use to explain the failure.
 	Unread string `json:"unread,omitempty"`
+	// Delays says that the run had the delays of HasDelays, if no rule explains its failure. In a checkout, it may add
+	// the result of experiments. Delayed is then the line whose delay alone fails the test, if there is one.
+	Delays  string      `json:"delays,omitempty"`
+	Delayed *rules.Code `json:"delayed,omitempty"`
 	// Replay says why the failure has no recording, if one was attempted. With a recording, it is set if this is the
 	// failure of a replay, and the run had failed in another way.
 	Replay string `json:"replay,omitempty"`
@@ -218,6 +222,9 @@ func (l *Base) result(stuck *Failure) Result {
 		r.Verdict = Failed
 	}
 	l.explain(&r)
+	if r.Failure != nil {
+		r.Failure.NoteDelays()
+	}
 	if l.options.Mode != Complete {
 		return r
 	}

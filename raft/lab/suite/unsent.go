@@ -60,7 +60,7 @@ func (f *Failure) BlameField(field *unsent.Declaration) {
 	if f.Finding != nil {
 		f.Also = slices.Insert(f.Also, 0, *f.Finding)
 	}
-	f.Finding, f.Replay = nil, ""
+	f.Finding, f.Replay, f.Delays, f.Delayed = nil, "", "", nil
 	f.Diagnosis = &rules.Finding{Label: "Cause", Server: -1,
 		Text: fmt.Sprintf("the field %s of %s starts with a lower-case letter, %s", field.Name, typeName, consequence),
 		Hints: []string{"Go's encoding packages see only exported fields, whose names start with a capital letter.",

@@ -37,6 +37,7 @@ export interface RunRequest {
   record?: boolean;
   until?: number;
   original?: Failure;
+  experiment?: Experiment;
   replay?: string;
   declaration?: Declaration;
   tells?: Step;
@@ -183,10 +184,18 @@ export interface Failure {
   code?: Code;
   unsent?: Field[];
   unread?: string;
+  delays?: string;
+  delayed?: Code;
   replay?: string;
   loop?: Loop;
   stacks?: string;
   running?: boolean;
+}
+
+/** suite.Experiment */
+export interface Experiment {
+  site?: Site;
+  maxCPU: number;
 }
 
 /** unsent.Declaration */
@@ -265,4 +274,10 @@ export interface Loop {
   server: string;
   calls: Code[];
   still: number;
+}
+
+/** suite.Site */
+export interface Site {
+  code: Code;
+  caller?: Code;
 }

@@ -127,7 +127,7 @@ func Send(end any, method string, args any) *Call {
 	} else if c.byClient = run.cluster.newClientCall(run.net.leadsTo[end]); c.byClient.isForData() {
 		run.cluster.lastCalled = c.byClient.to
 	}
-	mayBeLate := run.net.unreliable && !run.Real && !run.net.disabled[end]
+	mayBeLate := run.net.unreliable && !run.Real && !run.net.disabled[end] && run.Experiment == nil
 	run.mu.Unlock()
 	unsent.Sent(reflect.ValueOf(args))
 	c.step(labrpc.Event{Step: labrpc.Sent, Args: args})

@@ -89,7 +89,7 @@ func Begin(s Settings) *Run {
 	run = r
 	os.Args = []string{os.Args[0], "-test.v", "-test.run=^Test" + regexp.QuoteMeta(r.Test) + "$"}
 	r.Lines = r.Lines || runtime.GOARCH != "wasm"
-	r.external = suite.NewExternal(r.Test, r.Seed, r.Real)
+	r.external = suite.NewExternal(r.Test, r.Seed, r.Real, r.Experiment)
 	rules.SetTesterFiles(s.Tester)
 	// The host ends this process on Ctrl-C. This call also creates Go's signal channels outside the synctest bubble,
 	// before the tester of 2025 subscribes to the same signal inside the bubble.
@@ -162,7 +162,7 @@ func (r *Run) checkWork() {
 // TooSlow begins the Result.Why of a run that was abandoned because virtual time passed more slowly than real time.
 const TooSlow = "the servers compute so much that real time is faster"
 
-// watchLimits ends a run that uses too much memory, or that would be faster in real time.
+// watchLimits ends a run that uses too much memory or processor time, or that would be faster in real time.
 func (r *Run) watchLimits() {
 	go func() {
 		runner.WaitForMaxMemory()
@@ -173,6 +173,9 @@ func (r *Run) watchLimits() {
 		now := r.external.Elapsed() // if virtual time stands still, the watchdog reports an endless loop
 		if !r.Real && now > last && r.external.ProcessorTime() > now+maxLag {
 			r.finish(suite.Untested, &suite.Failure{Message: TooSlow})
+		}
+		if r.Experiment != nil && r.external.ProcessorTime() > r.Experiment.MaxCPU {
+			r.finish(suite.Untested, &suite.Failure{Message: "the experiment has used up its processor time"})
 		}
 		last = now
 	}
@@ -251,6 +254,7 @@ func (r *Run) fail(f *suite.Failure) {
 	if first {
 		f.At = r.seconds()
 		r.explain(f)
+		f.NoteDelays()
 	}
 }
 
@@ -292,6 +296,9 @@ func (r *Run) finish(verdict suite.Verdict, f *suite.Failure) {
 	result.Title, _, _ = strings.Cut(lines, "\n")
 	result.Lines = fmt.Sprintf("=== RUN   Test%s\n%s", r.Test, lines)
 	r.out.direct.WriteString(rest)
+	if r.Experiment != nil {
+		r.Emit(runner.SitesEvent, suite.ReachedSites())
+	}
 	r.Emit(runner.ResultEvent, result)
 	syscall.Exit(0)
 }

@@ -71,6 +71,9 @@ func IsStudentCall(pc uintptr, function string) bool {
 	return !IsTesterFile(file)
 }
 
+// StudentCalls returns the student's calls among the results of runtime.Callers, the innermost first.
+func StudentCalls(callers []uintptr) []Code { return stack(callers).studentFrames() }
+
 // OutermostCall returns the student's outermost call among the results of runtime.Callers, or nil.
 func OutermostCall(callers []uintptr) *Code {
 	frames := stack(callers).studentFrames()

@@ -31,6 +31,8 @@ type Request struct {
 	Until  time.Duration `json:"until,omitempty"`
 	// Original is the failure of that run, if it had one: see suite.Result.CompareWithRun.
 	Original *suite.Failure `json:"original,omitempty"`
+	// Experiment replaces the seed's delays, in a course's own test. The program then also emits a SitesEvent.
+	Experiment *suite.Experiment `json:"experiment,omitempty"`
 	// Replay is the instruction, printed in a report, for repeating the run.
 	Replay string `json:"replay,omitempty"`
 	// Declaration is the cause of a failure that lists its field in Unsent. With Judge, it also completes an earlier
@@ -70,6 +72,7 @@ type Request struct {
 const (
 	ResultEvent  = "result"  // Result: a run has ended
 	FindingEvent = "finding" // Result: a suite.Complete run has its first finding, and continues
+	SitesEvent   = "sites"   // []suite.Site: the lines that an Experiment could have delayed
 	CrashEvent   = "crash"   // CrashReport: the answer to Explain without Test
 	BlameEvent   = "blame"   // *Blame: the answer to Blame
 	GapsEvent    = "rows"    // []gapcases.Answers: the answers to Gaps so far

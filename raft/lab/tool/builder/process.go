@@ -38,7 +38,8 @@ type Process struct {
 	Env  []string // additional environment variables
 
 	Stdout, Stderr Tail
-	status         string // how the process ended, such as "exit status 2"
+	CPU            time.Duration // the processor time that the process has used, once it has ended
+	status         string        // how the process ended, such as "exit status 2"
 }
 
 // Run starts the program with a request, passes each event to handle, and waits for the program to exit. It returns an
@@ -78,7 +79,7 @@ func (p *Process) Run(ctx context.Context, r runner.Request, handle func(kind st
 	if failed := c.Wait(); c.ProcessState == nil {
 		return failed
 	}
-	p.status = c.ProcessState.String()
+	p.status, p.CPU = c.ProcessState.String(), c.ProcessState.UserTime()+c.ProcessState.SystemTime()
 	if !c.ProcessState.Exited() {
 		// Ctrl-C reaches all processes of a terminal, so it may kill the program just before ctx is canceled.
 		select {

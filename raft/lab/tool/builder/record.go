@@ -46,8 +46,12 @@ func (replay Replay) Record(ctx context.Context, r Result) Result {
 		f.Replay = "your variables could not be recorded, because " + err.Error() + ". The verdict stands."
 		return r
 	}
-	if g := cmp.Or(again.Failure, again.Beyond); g.Harm == "" && strings.HasPrefix(f.Harm, suite.InAimedRun) {
+	g := cmp.Or(again.Failure, again.Beyond)
+	if g.Harm == "" && strings.HasPrefix(f.Harm, suite.InAimedRun) {
 		g.Harm = f.Harm
+	}
+	if g.Delays != "" || f.Delayed != nil { // experiments were made with the run, and not with its replay
+		g.Delays, g.Delayed = cmp.Or(f.Delays, g.Delays), f.Delayed
 	}
 	again.CompareWithRun(r.Failure)
 	return again

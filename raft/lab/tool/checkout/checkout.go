@@ -11,6 +11,7 @@
 //	processes.go keeps the servers of 2026 in one process
 //	build.go     the test binary
 //	run.go       runs the test binary natively
+//	scan.go      finds the line whose delay fails a test
 package checkout
 
 import (

@@ -47,9 +47,27 @@ func (p *Program) Run(ctx context.Context, test string, seed uint64) (builder.Re
 	return r, err
 }
 
-func (p *Program) runOnce(ctx context.Context, request runner.Request) (r builder.Result, err error) {
+// An execution is the result of a process.
+type execution struct {
+	builder.Result
+	sites []suite.Site // of an experiment
+	cpu   time.Duration
+}
+
+func (p *Program) runOnce(ctx context.Context, request runner.Request) (builder.Result, error) {
+	e, err := p.execute(ctx, request)
+	return e.Result, err
+}
+
+func (p *Program) execute(ctx context.Context, request runner.Request) (e execution, err error) {
+	var r builder.Result
 	process, began := &builder.Process{Path: p.Path, Dir: p.Dir, Env: p.Env}, time.Now()
-	err = process.Run(ctx, request, func(_ string, value []byte) error { return json.Unmarshal(value, &r.Result) })
+	err = process.Run(ctx, request, func(kind string, value []byte) error {
+		if kind == runner.SitesEvent {
+			return json.Unmarshal(value, &e.sites)
+		}
+		return json.Unmarshal(value, &r.Result)
+	})
 	if r.Verdict == "" {
 		r = process.Crash(request.Test, request.Seed, nil)
 		r.Lines = "=== RUN   Test" + request.Test + "\n"
@@ -60,5 +78,6 @@ func (p *Program) runOnce(ctx context.Context, request runner.Request) (r builde
 		r.Output = process.Output()
 	}
 	r.RealSeconds, r.RealTime = time.Since(began).Seconds(), request.Real
-	return r, err
+	e.Result, e.cpu = r, process.CPU
+	return e, err
 }

@@ -45,6 +45,25 @@ func TestFindingsDoNotDecideTheCoursesVerdict(t *testing.T) {
 	}
 }
 
+func TestOnlyAFailureWithDelaysAndWithoutARuleMentionsTheDelays(t *testing.T) {
+	tier.Lab(t)
+	const stalls, breaksRule = "followers-do-not-apply", "applied-index-off-by-one"
+	programs := buildMutants(t, slices.DeleteFunc(All(), func(m Mutant) bool {
+		return m.Name != stalls && m.Name != breaksRule
+	}))
+	for _, bug := range []string{stalls, breaksRule} {
+		o := builder.Options{Run: "BasicAgree", Seed: suite.FirstLate, Count: 3, Parallel: 1, Judge: true}
+		report, err := builder.Run(t.Context(), programs[bug], o)
+		must.Succeed(t, err)
+		for _, r := range report.Results {
+			mentions := strings.Contains(r.Text(""), suite.DelaysNote)
+			if r.Failure == nil || mentions != (bug == stalls && suite.HasDelays(r.Seed)) {
+				t.Errorf("%s with seed %d:\n%s", bug, r.Seed, r.Text(""))
+			}
+		}
+	}
+}
+
 // Each mutant is reported, either as a failure of the course's test or as a finding.
 func TestEveryMutantIsAFailureOrAFinding(t *testing.T) {
 	tier.Nightly(t)

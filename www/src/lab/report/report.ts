@@ -59,6 +59,7 @@ interface Failure {
   story?: Timeline;
   stacks?: string;
   unread?: string;
+  delays?: string;
   code?: { file: string; line: number; func: string };
 }
 
@@ -304,7 +305,7 @@ function explanation({ lines }: Scorecard, { message, harm, code, ...failure }: 
       ...(text ? [h("pre", {}, text)] : []),
     );
   }
-  if (failure.unread) parts.push(h("p", {}, sentences(failure.unread)));
+  for (const note of [failure.unread, failure.delays]) if (note) parts.push(h("p", {}, sentences(note)));
   const hints = finding?.hints ?? [];
   if (hints.length > 0) {
     parts.push(h("h3", {}, "Hints"), h("ol", { class: "hints" }, ...hints.map((hint) => h("li", {}, hint))));

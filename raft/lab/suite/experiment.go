@@ -1,0 +1,110 @@
+package suite
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+
+	"tabraft/raft/lab/harness/rules"
+)
+
+// A failure that needs the delays of delays.go looks like the lab's own mistake. This file has the runs that show such
+// a race, by delaying one line and nothing else, and the sentence for a report without them. Package checkout plans
+// the runs.
+
+// SiteDelay is how long an Experiment delays a goroutine. At half of it, real races show only in some runs. At ten
+// times as much, correct lines make a test too slow.
+const SiteDelay = 10 * time.Millisecond
+
+// A Site is a line of the student's code that takes a lock or starts a goroutine. A helper has one for each of its
+// callers, because delaying them all could slow down both sides of a race.
+type Site struct {
+	Code   rules.Code `json:"code"`
+	Caller rules.Code `json:"caller,omitzero"`
+}
+
+func (s Site) String() string {
+	text := fmt.Sprintf("%s:%d", path.Base(s.Code.File), s.Code.Line)
+	if s.Caller.Line > 0 {
+		text += fmt.Sprintf(", called from %s:%d in %s", path.Base(s.Caller.File), s.Caller.Line, s.Caller.Func)
+	}
+	return text
+}
+
+// An Experiment replaces the random delays and the late requests of a run's seed.
+type Experiment struct {
+	// Site is delayed by SiteDelay each time that it is reached. The zero Site delays nothing.
+	Site Site `json:"site,omitzero"`
+	// MaxCPU is the processor time after which the run is abandoned.
+	MaxCPU time.Duration `json:"maxCPU"`
+}
+
+// A callStack has the program counters of a hook's callers, down to the caller of a Site.
+type callStack [6]uintptr
+
+// sites maps each callStack that an Experiment has seen to its Site.
+var sites sync.Map
+
+// begin replaces the hooks of setDelays.
+func (e *Experiment) begin() {
+	onLock = func(pc uintptr, function string) {
+		if e.delays(pc, function) {
+			time.Sleep(SiteDelay)
+		}
+	}
+	onGo = func(pc uintptr, function string, body func()) func() {
+		if !e.delays(pc, function) {
+			return body
+		}
+		return func() {
+			time.Sleep(SiteDelay)
+			body()
+		}
+	}
+}
+
+// delays reports whether a hook was called for the Experiment's Site.
+func (e *Experiment) delays(pc uintptr, function string) bool {
+	if function != condWait && !isStudentCall(pc, function) {
+		return false
+	}
+	var all [16]uintptr
+	var stack callStack
+	callers := all[:runtime.Callers(0, all[:])]
+	n := copy(stack[:], callers[max(0, slices.Index(callers, pc)):])
+	site, known := sites.Load(stack)
+	if !known {
+		frames := append(rules.StudentCalls(slices.Clone(stack[:n])), rules.Code{}, rules.Code{})
+		site = Site{Code: frames[0], Caller: frames[1]}
+		sites.Store(stack, site)
+	}
+	return site == e.Site && e.Site != Site{}
+}
+
+// ReachedSites returns the sites that an Experiment has reached, in no order, and some of them more than once.
+func ReachedSites() (all []Site) {
+	for _, site := range sites.Range {
+		if site != (Site{}) { // the tester has waited for a condition
+			all = append(all, site.(Site))
+		}
+	}
+	return all
+}
+
+// DelaysNote is the Failure.Delays of a run about which no experiment was made, without its period.
+const DelaysNote = "this seed delays some goroutines, as a busy computer does"
+
+// NoteDelays sets Delays if the current run has delayed a goroutine, and neither a rule nor one of the lab's limits
+// explains its failure.
+//
+//go:norace
+func (f *Failure) NoteDelays() {
+	hasRule := cmp.Or(f.Diagnosis, &rules.Finding{}).Rule != ""
+	if hasDelayed && !hasRule && !f.Running && f.Kind != rules.TooMuchWork {
+		f.Delays = DelaysNote + "."
+	}
+}
