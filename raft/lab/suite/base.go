@@ -384,15 +384,15 @@ type studentCall struct {
 	since  time.Time
 }
 
-// callLimit is how long a call into the student's code may take. Calls should return at once, but slow code gets some
+// CallLimit is how long a call into the student's code may take. Calls should return at once, but slow code gets some
 // slack.
-const callLimit = 5 * time.Second
+const CallLimit = 5 * time.Second
 
 // killLimit is the time limit for a call of Kill, which may wait for RPCs to unreachable servers. Such RPCs take up to
 // 7 s.
-const killLimit = 7*time.Second + callLimit
+const killLimit = 7*time.Second + CallLimit
 
-// Call calls the student's code on behalf of a server, within callLimit. A panic fails the test and ends the calling
+// Call calls the student's code on behalf of a server, within CallLimit. A panic fails the test and ends the calling
 // goroutine, which must belong to the test.
 func (l *Base) Call(i int, what string, f func()) (took time.Duration) {
 	c := &studentCall{server: i, what: what, since: time.Now()}
@@ -427,7 +427,7 @@ func (l *Base) slowCall() *studentCall {
 	defer l.mu.Unlock()
 	var slow *studentCall
 	for c := range l.calls {
-		limit := callLimit
+		limit := CallLimit
 		if c.what == "Kill" {
 			limit = killLimit
 		}

@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"fmt"
 	"runtime/pprof"
 	"slices"
 	"time"
@@ -63,17 +64,29 @@ func (External) ProcessorTime() time.Duration { return processorTime() }
 func (g External) Elapsed() time.Duration { return g.l.roughElapsed() }
 
 // Hangs returns the failure of a test that does not end. If goroutines are waiting for a lock, the failure names the
-// lock's likely holder.
-func (g External) Hangs(message string) *Failure {
+// lock's likely holder. inStart is a server whose Start has not returned for CallLimit, or "".
+func (g External) Hangs(message, inStart string) *Failure {
 	f, s := &Failure{Kind: rules.Timeout, Message: message}, g.l.stacks()
 	f.Message += f.addLock(s)
-	if f.Finding == nil {
+	if f.Finding == nil && inStart != "" {
+		f.addBlockedStart(s.ofServer(inStart), inStart)
+	} else if f.Finding == nil {
 		// A service's goroutines also carry the label "tester", so omit those that the student's code started.
 		f.Stacks = s.ofServer("tester").text(func(g goroutine) bool {
 			return !slices.ContainsFunc(g.studentFrames(), func(f frame) bool { return f.creator })
 		})
 	}
 	return f
+}
+
+// addBlockedStart adds the line at which a server's Start waits. s has that server's goroutines.
+func (f *Failure) addBlockedStart(s stacks, server string) {
+	text := fmt.Sprintf("Start of server %s has not returned for more than %v", server, CallLimit)
+	f.Message += ": " + text
+	f.Finding, f.Stacks = rules.NewFinding(rules.StartWaits, server, text), s.studentsText()
+	if i := slices.IndexFunc(s, func(g goroutine) bool { return g.has("(*Raft).Start") }); i >= 0 {
+		f.Code = s[i].code()
+	}
 }
 
 // Explain adds the rule, the source line and the diagram from an observer to a failure. kind is the failure's kind from

@@ -77,7 +77,7 @@ func (l *Base) supervise(over chan struct{}) {
 		case l.hasFailed():
 		case c != nil:
 			l.failBlocked(c)
-		case l.Now() > TestLimit+callLimit:
+		case l.Now() > TestLimit+CallLimit:
 			l.failWaiting(rules.Timeout, fmt.Sprintf("the test has taken longer than %v", TestLimit))
 		}
 	}

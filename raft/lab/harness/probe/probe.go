@@ -140,7 +140,8 @@ func (r *Run) Start() {
 		r.mu.Unlock()
 		r.checkWork()
 		if late {
-			r.finish(suite.Failed, r.external.Hangs(fmt.Sprintf("the test has not ended after %.0f s", r.Limit.Seconds())))
+			message := fmt.Sprintf("the test has not ended after %.0f s", r.Limit.Seconds())
+			r.finish(suite.Failed, r.external.Hangs(message, blockedInStart()))
 		}
 	})
 }

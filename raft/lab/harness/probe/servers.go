@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"tabraft/raft/lab/harness/rules"
@@ -63,6 +64,8 @@ type incarnation struct {
 	id, number int
 	applied    applyEvent // the last one
 	crashed    bool
+	// inStart counts the calls of Start that have not returned. lastStart is when the last of all calls began.
+	inStart, lastStart atomic.Int64
 }
 
 // A link is a network end from one Raft server to another.
@@ -286,14 +289,33 @@ func Start(raft, command any) (returned func(index, term *int, ok *bool)) {
 	w := l.group.observer
 	began := w.Now()
 	l.group.servers[l.id].label() // the goroutines that Start creates are the server's
+	l.inStart.Add(1)
+	l.lastStart.Store(int64(began))
 	return func(index, term *int, ok *bool) {
 		run.external.AsTester()
+		l.inStart.Add(-1)
 		method, _ := reflect.TypeOf(raft).MethodByName("Start")
 		w.StartReturned(l.id, l.number, method.Func.Pointer(), command, *index, *term, *ok, began, w.Now()-began)
 		if *ok && strings.Contains(run.Test, "Churn") {
 			pace()
 		}
 	}
+}
+
+// blockedInStart returns a running server with a call of Start that has not returned for long, or "".
+func blockedInStart() string {
+	run.mu.Lock()
+	defer run.mu.Unlock()
+	for _, g := range run.cluster.all {
+		for id, s := range g.servers {
+			l := s.current
+			isInStart := l != nil && !l.crashed && l.inStart.Load() > 0
+			if isInStart && now()-time.Duration(l.lastStart.Load()) > suite.CallLimit {
+				return strconv.Itoa(id)
+			}
+		}
+	}
+	return ""
 }
 
 // GetState is called at the end of the student's GetState.
@@ -303,12 +325,16 @@ func GetState(raft any, term *int, leads *bool) {
 	}
 }
 
-// Snapshot is called at the beginning of the student's Snapshot.
-func Snapshot(raft any, index int, snapshot []byte) {
-	if l := running(raft); l != nil {
-		l.tookSnapshot(index)
-		l.group.observer.SnapshotTaken(l.id, index, snapshot)
+// Snapshot is called at the beginning of the student's Snapshot. The hook must call the returned function at the end.
+func Snapshot(raft any, index int, snapshot []byte) (returned func()) {
+	l := running(raft)
+	if l == nil {
+		return func() {}
 	}
+	l.tookSnapshot(index)
+	l.group.observer.SnapshotTaken(l.id, index, snapshot)
+	l.group.servers[l.id].label() // if the call waits for a lock, that is this server's lock
+	return run.external.AsTester
 }
 
 func (l *incarnation) tookSnapshot(index int) {
@@ -352,7 +378,7 @@ func Applied(applyCh, message any) {
 		l.group.observer.AppliedSnapshot(l.id, l.number, index, snapshot)
 	case field("CommandValid") == false, field("UseSnapshot") == true:
 		return
-	case index > 0: // ignore index 0, at which the Rafts of some courses apply a dummy entry
+	case index > 0, index == 0 && l.group.observer.WasStarted(field("Command")): // some Rafts apply a dummy at index 0
 		l.group.observer.Applied(l.id, l.number, index, field("Command"))
 	}
 	l.meterProgress(index)

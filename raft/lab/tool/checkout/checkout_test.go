@@ -168,6 +168,28 @@ func TestCommandThatAlsoHasSnapshotValidCountsAsApplied(t *testing.T) {
 	want(t, build(t, files, "raft")(restart), suite.Failed, "applied index 1, but server", "leaderCommit 0")
 }
 
+// The lab's own tests notice these bugs by checks that a course's tester does not have.
+func TestRulesAreFoundWithoutTheLabsOwnChecks(t *testing.T) {
+	tier.Lab(t)
+	files := course(t, "start-blocks").Replace(t, "CommandIndex: rf.lastApplied,", "CommandIndex: rf.lastApplied - 1,")
+	files["src/raft/alone_test.go"] = `package raft
+
+import ("fmt"; "testing")
+
+func TestAlone(t *testing.T) {
+	c := begin(t, "")
+	leader := c.leader()
+	for i := range servers {
+		c.net.Enable(fmt.Sprint(c.lives, leader.me, i), false)
+		c.net.Enable(fmt.Sprint(c.lives, i, leader.me), false)
+	}
+	leader.Start(1)
+}`
+	run := build(t, files, "raft")
+	want(t, run("Alone"), suite.Failed, "Start of server", "[start-blocks]", "in (*Raft).Start")
+	want(t, run(restart), suite.Failed, "at index 0; Start had returned index 1")
+}
+
 func TestFindingDoesNotChangeTheVerdict(t *testing.T) {
 	tier.Lab(t)
 	want(t, build(t, course(t, "vote-saved-after-reply"), "raft")(restart), suite.Passed, "  good\n", "Suspected:",

@@ -288,7 +288,7 @@ func (e *editor) hookStudentCode(fn *ast.FuncDecl, tested bool) {
 	}
 	e.hook("Raft", "Start", "any", "int,int,bool", "defer _probe.Start(%[1]s, %[2]s)(&%[3]s, &%[4]s, &%[5]s)")
 	e.hook("Raft", "GetState", "", "int,bool", "defer _probe.GetState(%[1]s, &%[2]s, &%[3]s)")
-	e.hook("Raft", "Snapshot", "int,[]byte", "", "_probe.Snapshot(%[1]s, %[2]s, %[3]s)")
+	e.hook("Raft", "Snapshot", "int,[]byte", "", "defer _probe.Snapshot(%[1]s, %[2]s, %[3]s)()")
 	for _, operation := range []string{"Get", "Put", "Append"} {
 		if fn := e.function("Clerk", operation); fn != nil {
 			args, results := append([]string{strconv.Quote(operation)}, e.names(fn.Type.Params)...), ""

@@ -1,6 +1,7 @@
 package checkout_test
 
 import (
+	"strings"
 	"testing"
 
 	"tabraft/raft/lab/suite"
@@ -91,6 +92,16 @@ func (rf *Raft) spoilSave(state []byte) {
 	}
 }
 `
+
+func TestApplyingUnderTheLockIsNamedWithoutARecording(t *testing.T) {
+	tier.Lab(t)
+	files := course(t, "applies-under-lock").Replace(t, "receive(", "applierSnap(",
+		"for m := range applyCh {\n", "for m := range applyCh {\nc.rafts[i].Snapshot(m.CommandIndex, []byte{1})\n")
+	files["src/raft/config.go"] += snapshotChecks
+	files["src/raft/snapshot_test.go"] = strings.Replace(snapshotTests, "\t\ttime.Sleep(10 * time.Millisecond)\n", "", 1) +
+		"func TestHangs(t *testing.T) { lag(t).agree(7) }"
+	want(t, build(t, files, "raft")("Hangs"), suite.Failed, "waits to send on a channel", "[apply-under-lock]")
+}
 
 func TestWrongSnapshotIsFollowedToItsLine(t *testing.T) {
 	tier.Lab(t)
