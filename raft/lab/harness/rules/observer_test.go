@@ -151,6 +151,12 @@ func TestScenarios(t *testing.T) {
 			p.elect(0, 5)
 			p.rpc(2, 1, "RequestVote", voteArgs{3, 2, 0, 0}, &voteReply{3, true})
 		}},
+		"an election below the term of an earlier reply": {TermWentBack, func(p *scenario) {
+			p.elect(0, 4)
+			p.rpc(2, 1, "RequestVote", voteArgs{5, 2, 0, 0}, &voteReply{4, true}) // filled in before adopting the term
+			time.Sleep(time.Second)
+			p.rpc(1, 0, "RequestVote", voteArgs{3, 1, 0, 0}, &voteReply{4, false})
+		}},
 		"a leader without votes": {ElectedWithoutMajority, func(p *scenario) {
 			p.rpc(1, 2, "RequestVote", voteArgs{1, 1, 0, 0}, &voteReply{1, false})
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
