@@ -81,6 +81,9 @@ func (s Step) failure(f *suite.Failure) *suite.Failure {
 	cut := &suite.Failure{Running: f.Running}
 	if s.Has(Seed) {
 		cut.Kind, cut.At, cut.Message = f.Kind, f.At, string(f.Kind)
+		if f.Delays != "" { // the result of an experiment would reveal a line
+			cut.Delays = suite.DelaysNote + "."
+		}
 		if f.Kind == "" {
 			cut.Message = "the program ended"
 		}

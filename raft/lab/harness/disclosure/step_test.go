@@ -27,7 +27,7 @@ func failed() suite.Result {
 		Failure: &suite.Failure{Kind: "<seed>", Message: "<rule> in the loop at src/raft/raft.go:219\n<everything>",
 			Finding: &f, Also: []rules.Finding{f}, Trace: "<diagram>", Timeline: timeline,
 			Code: &rules.Code{File: "<everything>"},
-			Loop: &suite.Loop{}, Stacks: "<everything>"}}
+			Loop: &suite.Loop{}, Stacks: "<everything>", Delays: "<everything> at raft.go:219"}}
 }
 
 func TestResultOmitsUndisclosedSteps(t *testing.T) {
@@ -44,6 +44,9 @@ func TestResultOmitsUndisclosedSteps(t *testing.T) {
 		}
 		if open := step != disclosure.Result; strings.Contains(has, "77001") != open {
 			t.Errorf("%s: the result has the seed: %v", step, !open)
+		}
+		if open := step != disclosure.Result; (cut.Failure.Delays != "") != open {
+			t.Errorf("%s: the result mentions the delays: %v", step, !open)
 		}
 		if step != disclosure.Everything && strings.Contains(has, "219") {
 			t.Errorf("%s: the result has a line: %s", step, has)

@@ -125,6 +125,17 @@ test("the test's own message comes first, however certain the finding is", () =>
     ]);
 });
 
+test("a failure says that its seed had delays, unless a Raft's line explains it", () => {
+  const delays = "this seed delays some goroutines, as a busy computer does.";
+  assert.deepEqual(report({ line: "the counter is 78", course: "failed", delays }), [
+    "The counter is 78.",
+    "[Delays] This seed delays some goroutines, as a busy computer does.",
+  ]);
+  const stall = { line: "no agreement", course: "failed", delays, story: { recording: { code: {} } } };
+  assert.equal(report(stall).length, 1);
+  assert.equal(report({ ...stall, kind: "no answer" }).length, 2);
+});
+
 test("the headline of a crash is its panic", () => {
   const panic = "panic: runtime error: index out of range [2] with length 2, at raft.(*Raft).apply (apply.go:46)";
   assert.deepEqual(report({ line: `the program ended: server 2: ${panic} (test BasicAgree2B, seed 1)` }), [

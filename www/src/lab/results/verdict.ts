@@ -63,7 +63,9 @@ export function resultsOf(run: Outcome, original = run): Result[] {
   if (headline && isAboutLock(run)) headline = diagnosis!.text[0]! + headline.slice(1); // it begins with a function
   const isNew = harm && !original.line.includes(harm) && !(original.finding && harm.includes(original.finding.text));
   if (isNew && (course === "passed" || run === original)) detail = `${detail} ${sentences(harm)}`.trim();
-  const notes = run.unread ? [{ label: "Note", headline: "", detail: sentences(run.unread) }] : [];
+  // Beside the line of a Raft's stall, the delays would look like its cause. A service's line only shows who waits.
+  const hasLine = run.story?.recording?.code !== undefined && run.kind === undefined;
+  const notes = [...note("Note", run.unread), ...note("Delays", hasLine ? undefined : run.delays)];
   const cause = headline || detail ? [{ label, headline, detail }] : [];
   if (course !== "passed") return [...otherFailure(run), ...cause, ...notes];
   if (label === "Suspected") detail = `${detail} No harm was observed.`.trim();
@@ -74,9 +76,13 @@ export function resultsOf(run: Outcome, original = run): Result[] {
   ];
 }
 
+function note(label: string, text: string | undefined): Result[] {
+  return text ? [{ label, headline: "", detail: sentences(text) }] : [];
+}
+
 /** Returns the line that says that the failure above it is a replay's, if the run had failed in another way. */
 function otherFailure({ replay, story }: Outcome): Result[] {
-  return replay && story?.recording ? [{ label: "Replay", headline: "", detail: sentences(replay) }] : [];
+  return story?.recording ? note("Replay", replay) : [];
 }
 
 /** Reports whether the diagnosis names the recorded holder of a lock. */

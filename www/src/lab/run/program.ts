@@ -103,6 +103,8 @@ export interface Outcome {
   warnings?: string[];
   /** Says which RPCs the lab could not read, and so could not use to explain the failure. */
   unread?: string;
+  /** Says that the seed delayed goroutines, if no rule explains the failure. */
+  delays?: string;
   /** True once the run has been replayed for a recording, or if it cannot be replayed. */
   located?: boolean;
   /** Why the run could not be recorded or, with a recording, that the replay failed in another way than the run. */
@@ -448,6 +450,7 @@ function describe(result: TestResult, complete: boolean): Partial<Outcome> & Pic
     ...(failure?.replay && { replay: failure.replay }),
     ...(result.failure && { original: withoutExplanation(result.failure) }),
     ...(failure?.unread && { unread: failure.unread }),
+    ...(failure?.delays && { delays: failure.delays }),
     ...(failure?.diagnosis && { diagnosis: failure.diagnosis }),
     ...(failure?.finding && { finding: failure.finding }),
     ...(failure?.also && { also: failure.also }),
