@@ -41,6 +41,9 @@
 //  3. a server that another page runs as an extra: see extras.go;
 //  4. a new server.
 //
+// An application's page wants the newest data, so it prefers the idle server with the highest commit index to all of
+// these. It may also switch to one of its extras later.
+//
 // The first server in the browser that created the room bootstraps the cluster, with itself as the only voter. Every
 // other server asks to join (node/join.go).
 //

@@ -24,6 +24,8 @@ const (
 	// doubles, up to maxSearchInterval.
 	searchAfter       = 500 * time.Millisecond
 	maxSearchInterval = 10 * time.Second
+	// searchAfterClose is how soon a search follows when another tab has closed. A tab that reloads is back by then.
+	searchAfterClose = 2 * time.Second
 	// extrasStartTime is how long extras may take to start before their absence is reported as a problem.
 	extrasStartTime = 10 * time.Second
 )
@@ -59,6 +61,16 @@ func (q *extrasSearch) end() {
 	if q.timer != nil {
 		q.timer.Stop()
 		q.timer = nil
+	}
+}
+
+// hurry brings the next search forward. It is called when a connection has ended, which may have freed a server.
+func (q *extrasSearch) hurry() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.timer != nil && q.interval > searchAfterClose {
+		q.interval = searchAfterClose
+		q.timer.Reset(q.interval)
 	}
 }
 
@@ -147,6 +159,40 @@ func (inc *incarnation) findExtras(links []mesh.LinkStatus) {
 	}
 	inc.search.mu.Unlock()
 	extras.Run(missing)
+}
+
+// switchToNewerExtra ends this server if one of the page's extras has newer data, and no leader is in sight that would
+// send it. The page then takes that extra over. This happens to a second tab that remains after the first has closed.
+func (inc *incarnation) switchToNewerExtra() {
+	extras := inc.s.cfg.Extras
+	if extras == nil || extras.Prefer == nil {
+		return
+	}
+	st := inc.node.Status()
+	if st.Leader != raft.None {
+		return
+	}
+	all := inc.neighbors(st)
+	newest := neighbor{}
+	for _, n := range all {
+		isComparable := !n.foreign || st.CommitIndex == 0
+		if n.Host == st.ID && isComparable && n.CommitIndex > max(st.CommitIndex, newest.CommitIndex) {
+			newest = n
+		}
+	}
+	conf, err := newest.configuration()
+	if err != nil { // no extra is newer, or it knows a leader and so sends no configuration
+		return
+	}
+	_, stored := inc.search.status()
+	isAvailable := func(id raft.ID) bool {
+		return id == st.ID || slices.Contains(stored, id) ||
+			slices.ContainsFunc(all, func(n neighbor) bool { return n.id == id })
+	}
+	if !conf.HasQuorum(isAvailable) {
+		extras.Prefer(newest.id)
+		inc.s.end(inc.number, errBehindExtra)
+	}
 }
 
 // hasOlderTab reports whether another tab of this browser has been running a server for longer than this tab.

@@ -3,9 +3,11 @@
 package tab
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -35,6 +37,8 @@ type testPage struct {
 	extras map[*memoryHome]*testServer
 	asked  int // how often the server requested extras
 	ended  int // how often the server requested that the extras stop
+
+	preferred atomic.Uint64 // the argument of Extras.Prefer
 }
 
 // closeAll closes the tabs of the given servers, and returns a browser that has exactly those servers stored.
@@ -58,6 +62,9 @@ func (h *testBrowser) open(number int, atStart bool) *testPage {
 		extra.Leave()
 	}
 	h.w.extras = &Extras{AtStart: atStart, Stored: func() ([]raft.ID, error) { return h.others(home), nil }, Run: func(ids []raft.ID) { go p.run(ids) }, Stop: func() { go p.stop() }}
+	if !atStart {
+		h.w.extras.Prefer = func(id raft.ID) { p.preferred.Store(uint64(id)) }
+	}
 	p.testServer = h.w.start(signaling.KindTab, home)
 	h.w.extras = nil
 	h.taken[home] = p.testServer
@@ -327,5 +334,53 @@ func TestNewServerNeedsExtras(t *testing.T) {
 		page := house.open(2, false)
 		page.commitsWithin(3*time.Second, "let in")
 		w.await("a cluster of three", func() bool { return page.State().Quorum == view.Quorum{Alive: 3, Needed: 2, Voters: 3} })
+	})
+}
+
+// The other devices have left. A browser has two tabs, of which the second lacks data, and the first is then closed.
+func TestRemainingTabSwitchesToTheServerWithTheData(t *testing.T) {
+	for claim, isMember := range map[string]bool{"behind": true, "never admitted": false} {
+		t.Run(claim, func(t *testing.T) {
+			virtualWorld(t, func(t *testing.T, w *world) {
+				w.addr = ""
+				servers := w.tabs(5, "broadcast")
+				servers[1].Leave()
+				servers[0].must(put("later", "1"))
+				time.Sleep(time.Second)
+				house := w.closeAll(servers...)
+				house.homes = house.homes[:2]
+				if !isMember {
+					house.homes[1] = w.newHome()
+				}
+				first, second := house.open(0, false), house.open(1, false)
+				time.Sleep(time.Minute + 6*time.Second) // the next periodic search is almost 10 s away
+				must.Succeed(t, errors.Join(first.Err(), second.Err()))
+				first.close()
+				time.Sleep(searchAfterClose + time.Second)
+				if got := raft.ID(second.preferred.Load()); got != first.id || second.rejoins.Load() != 1 {
+					t.Fatalf("the page prefers %v, want %v; its server has ended with %v", got, first.id, second.Err())
+				}
+				if second.home.archived {
+					t.Error("the server that was behind is archived, although it may be a member")
+				}
+				second.close()
+				next := house.open(0, false)
+				time.Sleep(time.Minute)
+				must.Succeed(t, next.Err())
+			})
+		})
+	}
+}
+
+// A server that is behind stays if its extras can elect a leader, because a switch would fail the page's calls.
+func TestServerStaysWhileItsExtrasElectALeader(t *testing.T) {
+	virtualWorld(t, func(t *testing.T, w *world) {
+		w.addr = ""
+		servers := w.tabs(3, "broadcast")
+		servers[1].Leave()
+		servers[0].must(put("later", "1"))
+		time.Sleep(time.Second)
+		page := w.closeAll(servers...).open(1, false)
+		page.commitsWithin(2*time.Second, "today")
 	})
 }

@@ -148,6 +148,9 @@ func (p *Page) openOwn(d *disk.Disk, c Config, observer func(view.Event)) (*Serv
 		Link: func() (string, error) { return store.disk.Link(c.Room.ID()) },
 		Run:  func(ids []raft.ID) { p.Request("extras", ids) },
 		Stop: func() { p.Request("no extras", nil) }}
+	if !p.ExtrasAtStart {
+		c.Extras.Prefer = func(id raft.ID) { p.remember(c.Room.ID(), id) }
+	}
 	c.Ended = func(why error) {
 		if Rejoins(why) {
 			p.Request("again", nil)

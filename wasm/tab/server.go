@@ -81,6 +81,8 @@ type Extras struct {
 	Run func(ids []raft.ID)
 	// Stop stops all extras, including those still starting. It must not block.
 	Stop func()
+	// Prefer, if set, makes the page's next server the given one, which it runs as an extra. It must not block.
+	Prefer func(id raft.ID)
 	// Link, if set, returns the room's newest link in this browser's storage, or "". It blocks on storage.
 	Link func() (string, error)
 	// AtStart allows extras only in a freshly opened page that finds no other server. No extras are requested once a

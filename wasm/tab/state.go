@@ -1,7 +1,6 @@
 package tab
 
 import (
-	"encoding/hex"
 	"net/url"
 	"slices"
 	"strings"
@@ -48,8 +47,7 @@ func (s *Server) facts() view.Facts {
 func (inc *incarnation) newerConfiguration(st node.Status) *raft.Configuration {
 	for _, n := range inc.neighbors(st) {
 		if !n.foreign && lineage.Compare(n.last(), inc.lastPosition(st)) > 0 {
-			encoded, _ := hex.DecodeString(n.Configuration)
-			if conf, err := raft.DecodeConfiguration(encoded); err == nil {
+			if conf, err := n.configuration(); err == nil {
 				return &conf
 			}
 			break

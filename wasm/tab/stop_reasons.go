@@ -19,6 +19,8 @@ var (
 	// ErrReplaced: another cluster of the room has all of this server's writes. See conflict.go.
 	ErrReplaced  = errors.New("other servers have forced a new cluster")
 	errDiscarded = errors.New("somebody has chosen another history of this room")
+	// errBehindExtra: the page continues with one of its extras. See incarnation.switchToNewerExtra.
+	errBehindExtra = errors.New("another server of this browser has newer data, and takes this one's place")
 )
 
 // A stopReason is an error that stops a server, and its consequences.
@@ -41,6 +43,7 @@ var stopReasons = []stopReason{
 	{why: ErrForcedNewCluster, problem: view.Founded, event: finish, archive: true, rejoins: true},
 	{why: ErrReplaced, problem: view.Replaced, event: finish, archive: true, rejoins: true},
 	{why: errDiscarded, problem: view.Discarded, event: finish, archive: true, rejoins: true},
+	{why: errBehindExtra, problem: view.Starting, event: finish, rejoins: true},
 	{why: node.ErrRemovedAway, problem: view.Removed, event: finish, archive: true, rejoins: true},
 	{why: node.ErrRemoved, problem: view.Removed, event: finish, archive: true},
 	{why: client.ErrNoRoom, problem: view.BadLink},

@@ -14,6 +14,7 @@ import (
 	"tabraft/raft/node/wal"
 	"tabraft/signaling/client"
 	"tabraft/wasm/internal/disk"
+	"tabraft/wasm/internal/mesh"
 	"tabraft/wasm/tab/view"
 )
 
@@ -83,7 +84,7 @@ func (p *Page) invitedTo(d *disk.Disk) (room client.Room, known disk.Room, err e
 func (p *Page) openStore(d *disk.Disk, room client.Room) (*browserStore, error) {
 	var h *browserStore
 	damaged := map[raft.ID]error{}
-	accepted, err := d.Choose(room.ID(), p.lastID(room.ID()), func(s disk.Server) (bool, error) {
+	accepted, err := p.choose(d, room.ID(), func(s disk.Server) (bool, error) {
 		var err error
 		if h, err = p.openServer(d, room, s); view.CauseOf(err) == view.CauseDamaged {
 			damaged[s.ID] = err
@@ -104,6 +105,14 @@ func (p *Page) openStore(d *disk.Disk, room client.Room) (*browserStore, error) 
 		return nil, err
 	}
 	return p.openServer(d, room, disk.Server{ID: newIDWithOwnName(others)})
+}
+
+// choose offers the room's idle servers to take.
+func (p *Page) choose(d *disk.Disk, room string, take func(disk.Server) (bool, error)) (accepted bool, err error) {
+	if p.ExtrasAtStart { // a tab of tabraft's own page stands for its server, however far that is behind
+		return d.Choose(room, p.lastID(room), take)
+	}
+	return d.ChooseNewest(room, p.lastID(room), mesh.IsLive, take)
 }
 
 // openServer opens a server, creating it if it is new. It returns nil if another tab has the server, or if its

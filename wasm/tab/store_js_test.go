@@ -21,6 +21,7 @@ func testDisk(t *testing.T) (open func() *disk.Disk) {
 	if js.Global().Get("indexedDB").IsUndefined() {
 		t.Skip("this test runs in a browser only")
 	}
+	js.Global().Call("eval", "globalThis.tabraftRuns = { isLive: async () => false }") // as a server's Worker provides it
 	name := fmt.Sprintf("test %s %x", t.Name(), rand.Uint64())
 	t.Cleanup(func() { js.Global().Get("indexedDB").Call("deleteDatabase", name) })
 	return func() *disk.Disk {
@@ -74,6 +75,27 @@ func TestEachTabClaimsItsOwnServer(t *testing.T) {
 	tabPage.remember(room.ID(), d.ID())
 	if again := home(t, open(), room); again.ID() != d.ID() {
 		t.Errorf("after a reload it is %v, not %v", again.ID(), d.ID())
+	}
+}
+
+// A tab of tabraft's own page keeps a server that is behind. An application's page takes the one with the data.
+func TestOnlyApplicationsPreferTheNewestServer(t *testing.T) {
+	open, room := testDisk(t), client.RandomRoom()
+	ahead, behind := home(t, open(), room), home(t, open(), room)
+	save := raft.Bootstrap(ahead.ID())
+	save.HardState.Commit = 1
+	must.Succeed(t, saveAndWait(ahead.log, save))
+	ahead.Close()
+	behind.Close()
+	for isOwnPage, want := range map[bool]raft.ID{true: behind.ID(), false: ahead.ID()} {
+		page := &Page{ExtrasAtStart: isOwnPage, Memory: map[string]string{}, Request: tabPage.Request}
+		page.remember(room.ID(), behind.ID())
+		h, err := page.openStore(open(), room)
+		must.Succeed(t, err)
+		h.Close()
+		if h.ID() != want {
+			t.Errorf("own page %v: the tab is server %v, want %v", isOwnPage, h.ID(), want)
+		}
 	}
 }
 

@@ -2,6 +2,7 @@ package tab
 
 import (
 	"bytes"
+	"encoding/hex"
 	"encoding/json"
 	"maps"
 	"math"
@@ -90,6 +91,12 @@ type summary struct {
 }
 
 func (s summary) last() raft.Position { return raft.Position{Term: s.LastTerm, Index: s.LastIndex} }
+
+// configuration decodes the field Configuration.
+func (d digest) configuration() (raft.Configuration, error) {
+	encoded, _ := hex.DecodeString(d.Configuration)
+	return raft.DecodeConfiguration(encoded)
+}
 
 func (d digest) frame() []byte { return jsonFrame(frameDigest, d) }
 

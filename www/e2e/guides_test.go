@@ -3,11 +3,13 @@ package e2e
 import (
 	"fmt"
 	"net/http"
+	"net/url"
 	"regexp"
 	"strings"
 	"testing"
 
 	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
 
@@ -40,6 +42,19 @@ func pageWith(t *testing.T, script func() string) string {
 	return below(t, "/app", mux)
 }
 
+// acceptPages restarts a signaling server so that it accepts the origins of the given pages.
+func acceptPages(signaling *server, pages ...string) {
+	var origins []string
+	for _, page := range pages {
+		address, err := url.Parse(page)
+		must.Succeed(signaling.t, err)
+		origins = append(origins, "http://"+address.Host)
+	}
+	signaling.stop()
+	signaling.flags = []string{"-origin", strings.Join(origins, ",")}
+	signaling.start()
+}
+
 func TestJavaScriptOfTheREADME(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -69,9 +84,7 @@ func TestJavaScriptGuideOnTwoDevices(t *testing.T) {
 	t.Parallel()
 	script, signaling := doctest.Blocks(t)[0], startServer(t)
 	page := pageWith(t, func() string { return strings.Replace(script, "https://raft.example.org/", signaling.url, 1) })
-	signaling.stop()
-	signaling.flags = []string{"-origin", strings.TrimSuffix(page, "/app/")}
-	signaling.start()
+	acceptPages(signaling, page)
 
 	first := startBrowser(t, browserOptions{}).open(page)
 	c := newCluster[*tab](t)

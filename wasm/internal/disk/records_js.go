@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"syscall/js"
+	"time"
 
 	"tabraft/raft"
 	"tabraft/raft/node/wal"
@@ -18,7 +19,12 @@ type records struct {
 	own  *Disk // the server's database; nil until it is first used
 	id   raft.ID
 	next int // number of the next record
+	// readOnly keeps Load from taking the server over. Nothing may be appended then.
+	readOnly bool
 }
+
+// readOnlyTimeout replaces busyTimeout for a read-only Load, so that a suspended tab does not hold up the others.
+const readOnlyTimeout = time.Second
 
 func key(id raft.ID, n int) []any { return []any{id.String(), n} }
 
@@ -40,6 +46,9 @@ func (r *records) run(body func(t *tx)) (err error) {
 			return err
 		}
 		r.own.timeout = r.disk.timeout
+		if r.readOnly {
+			r.own.timeout = readOnlyTimeout
+		}
 		r.own.OnLost(func(err error) {
 			if r.disk.claims.id == r.id {
 				r.disk.closeWith(err)
@@ -84,15 +93,21 @@ func (r *records) migrate() error {
 	return r.disk.run(storeRecords, func(t *tx) { t.store(storeRecords).Call("delete", keysBelow(r.id, fence)) })
 }
 
-// Load implements wal.Store. It also takes the server over, so a tab that loaded it earlier can no longer write.
+// Load implements wal.Store. Unless readOnly is set, it also takes the server over, so a tab that loaded it earlier can
+// no longer write.
 func (r *records) Load(f func(record []byte) error) error {
-	if err := r.migrate(); err != nil {
-		return err
+	if !r.readOnly {
+		if err := r.migrate(); err != nil {
+			return err
+		}
 	}
 	var values js.Value
 	first := 1
 	err := r.run(func(t *tx) {
 		store, all := t.store(storeRecords), keysBelow(r.id, math.MaxInt)
+		if r.readOnly {
+			t.then(store.Call("count"), func(js.Value) {}) // ends the timeout, which reading a long log would exceed
+		}
 		t.then(store.Call("getAll", all), func(v js.Value) { values = v })
 		t.then(store.Call("getAllKeys", all), func(keys js.Value) {
 			number := func(i int) int { return keys.Index(i).Index(1).Int() }
@@ -100,7 +115,9 @@ func (r *records) Load(f func(record []byte) error) error {
 			if n := keys.Length(); n > 0 {
 				first, r.next = number(0), number(n-1)+1
 			}
-			store.Call("add", browser.Array(nil), key(r.id, r.next))
+			if !r.readOnly {
+				store.Call("add", browser.Array(nil), key(r.id, r.next))
+			}
 			r.next++
 		})
 	})

@@ -106,6 +106,13 @@ func (d *Disk) InRoom(room string) ([]Server, error) {
 // servers that other pages run as extras.
 func (d *Disk) Choose(room string, own raft.ID, take func(Server) (accepted bool, err error)) (accepted bool,
 	err error) {
+	return d.choose(room, own, take, nil)
+}
+
+// choose implements Choose. If rank is set, it is called once, and the servers with its highest values come first.
+func (d *Disk) choose(room string, own raft.ID, take func(Server) (bool, error),
+	rank func(candidates, free []Server) map[raft.ID]uint64) (accepted bool, err error) {
+	var ranks map[raft.ID]uint64
 	asked := map[raft.ID]bool{}
 	isNewExtra := func(s Server) bool { return s.Extra && !asked[s.ID] }
 	end := time.Now().Add(reloadWait)
@@ -115,8 +122,13 @@ func (d *Disk) Choose(room string, own raft.ID, take func(Server) (accepted bool
 		if d.claims != nil {
 			free = d.claims.unclaimed(free)
 		}
+		candidates := sortCandidates(known, own)
+		if rank != nil {
+			ranks, rank = rank(candidates, free), nil
+		}
+		slices.SortStableFunc(candidates, func(a, b Server) int { return cmp.Compare(ranks[b.ID], ranks[a.ID]) })
 		waits := false
-		for _, s := range sortCandidates(known, own) {
+		for _, s := range candidates {
 			isFree, isExtra := slices.Contains(free, s), isNewExtra(s)
 			s.Extra = false
 			if isFree {

@@ -1,9 +1,12 @@
 package mesh
 
 import (
+	"context"
 	"errors"
 	"syscall/js"
+	"time"
 
+	"tabraft/raft"
 	"tabraft/wasm/internal/browser"
 )
 
@@ -63,4 +66,12 @@ func (Browser) Await(incarnation string, ended func()) (stop func()) {
 		end.Call("call")
 		called.Release()
 	}
+}
+
+// IsLive reports whether a tab of this browser, even a suspended one, is known to run a server. It blocks.
+func IsLive(id raft.ID) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	is, err := browser.Await(ctx, incarnations().Call("isLive", id.String()))
+	return err == nil && is.Truthy()
 }

@@ -14,6 +14,12 @@ export function live(incarnation: string): () => void {
   return over;
 }
 
+/** Reports whether any incarnation of a server is alive. An incarnation's name begins with its server's ID. */
+export async function isLive(server: string): Promise<boolean> {
+  const { held = [] } = (await navigator.locks?.query()) ?? {};
+  return held.some(({ name }) => name?.startsWith(lockOf(server)));
+}
+
 /**
  * A tab may announce itself before it has acquired its lock, so a free lock is rechecked with exponential backoff
  * between these bounds, in milliseconds. Rechecking stops at the upper bound, because tabs of older versions never take
