@@ -645,6 +645,9 @@ export interface Options {
    * Name and key of the room, as at the end of an invite link: #room=NAME&key=KEY. Anyone who has both can join. By
    * default the page joins the most recently used room that this browser created, or creates one. With the
    * room "new" and no key, every call creates another room, with a unique name. A name or a key cannot be chosen.
+   *
+   * Without the property `key`, join() takes the key from an invitation to the room in the page's address. Otherwise it
+   * uses the key that it has remembered when this browser created the room, or opened it in that way.
    */
   room?: string;
   key?: string;
@@ -677,8 +680,8 @@ export interface Options {
 export declare function join(options?: Options): Promise<Tabraft>;
 
 /**
- * Deletes this browser's data of the room with this invite link; other devices keep theirs. It rejects with "taken"
- * while a page of this browser has the room open, so call leave() first. Of the options, it needs `storage` and
+ * Deletes this browser's data and key of the room with this invite link; other devices keep theirs. It rejects with
+ * "taken" while a page of this browser has the room open, so call leave() first. Of the options, it needs `storage` and
  * `program`, if join() does.
  */
 export declare function deleteRoom(link: string, options?: Options): Promise<void>;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import type { State } from "./api";
-import { roomStatus, stoppedStatus } from "./status";
+import { noInvitation, roomStatus, stoppedStatus } from "./status";
 import { failure } from "./store";
 
 const working = {
@@ -81,6 +81,11 @@ test("every state has its sentence, without the terms of Raft", () => {
   for (const cause of causes) assert.ok(listed.includes(`cause:${cause}`), cause);
   for (const code of problems)
     assert.ok(listed.includes(`running:${code}`) || listed.includes(`stopped:${code}`), code);
+});
+
+test("a stranger reads that an invitation is needed", () => {
+  const error = Object.assign(failure("link", "no key"), { cause: noInvitation });
+  assert.equal(stoppedStatus(error).reason, "You need an invitation to open this room.");
 });
 
 test("a problem that may soon pass has no sentence", () => {

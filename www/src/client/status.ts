@@ -8,6 +8,7 @@ const conflict =
   "This room has two versions, because people used it while apart. Both are kept until somebody chooses one.";
 const discarded = "Somebody chose another version of this room. This device keeps its own for a week.";
 const withoutHost = "This room was continued without its host, whose changes may be missing here.";
+const needsInvitation = "You need an invitation to open this room.";
 const outdated = "This page is out of date. Reload it.";
 const slowStorage = "The browser's storage is not responding. Close this site's other tabs.";
 
@@ -79,11 +80,14 @@ export function roomStatus(state: State | undefined, replaced: Kept | null = nul
   };
 }
 
+/** The `cause` of join()'s error in a browser that has no key for the room. */
+export const noInvitation = "no invitation";
+
 /** The fields that change when a server or a machine has stopped permanently, with the error if there is one. */
 export const stoppedStatus = (why?: Error & { code?: string }): Pick<RoomStatus, "waiting" | "stale" | "reason"> => ({
   waiting: { missing: [], helps: false },
   stale: true,
-  reason: byCode[why?.code ?? ""] ?? hasStopped,
+  reason: why?.cause === noInvitation ? needsInvitation : (byCode[why?.code ?? ""] ?? hasStopped),
 });
 
 /** Detects from a page's states that another history has taken the place of the one that it showed. */

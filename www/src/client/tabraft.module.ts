@@ -4,8 +4,10 @@
 import type { Failure, Options, State, Tabraft } from "./api";
 import { afterLeaving, newRoom, shareCluster } from "./join";
 import { loadProgram, scriptOf } from "./program";
+import { findKey, followKey, forgetDamagedKey, forgetKey } from "./remembered-keys";
 import { forgetRoom, keysOf } from "./room-keys";
 import { Server } from "./server";
+import { noInvitation } from "./status";
 import { failure } from "./store";
 import { start } from "./tabraft";
 import { rememberInTab } from "./web-storage";
@@ -50,11 +52,39 @@ async function askVite(cached: string): Promise<string> {
 
 export async function join(options: Options = {}): Promise<Tabraft> {
   if (typeof document === "undefined" || typeof Worker === "undefined") throw failure("failed", needsPage);
-  const { room, key = "", storage = "tabraft", quorum } = options;
+  const { room, key, storage = "tabraft", quorum } = options;
   if (quorum !== undefined && !quorums.includes(quorum)) {
     throw failure("invalid", `quorum must be "fixed", "dynamic" or "host", not ${JSON.stringify(quorum)}`);
   }
-  const fragment = room === undefined ? "" : room === "new" && !key ? newRoom : `room=${room}&key=${key}`;
+  if (room === undefined || (room === "new" && !key)) {
+    const cluster = await joinRoom(room === undefined ? "" : newRoom, options);
+    followKey(storage, cluster, true);
+    return cluster;
+  }
+  // `key: undefined` may mean that the program's server has refused the key, so it must not open the room.
+  return "key" in options ? joinRoom(`room=${room}&key=${key ?? ""}`, options) : joinByName(room, options);
+}
+
+async function joinByName(room: string, options: Options): Promise<Tabraft> {
+  const { storage = "tabraft" } = options,
+    key = findKey(storage, room);
+  if (key === undefined) {
+    const fault = `${hasNoKey(room)}. This browser needs an invitation to it`;
+    throw Object.assign(failure("link", explainBadLink(fault)), { cause: noInvitation });
+  }
+  try {
+    const cluster = await joinRoom(`room=${room}&key=${key}`, { ...options, key });
+    followKey(storage, cluster, false);
+    return cluster;
+  } catch (error) {
+    if ((error as Failure).code === "link") forgetDamagedKey(storage, room, key);
+    throw error;
+  }
+}
+
+/** Joins the room that a fragment names: see Page.fragment. */
+function joinRoom(fragment: string, options: Options): Promise<Tabraft> {
+  const { storage = "tabraft", quorum } = options;
   const given = { signal: signalURL(options.signal), quorum, program: absolute(options.program) };
   const defaults = { signal: signalURL(SIGNAL && new URL(SIGNAL, import.meta.url).href), program: programURL() };
   return shareCluster({ fragment, storage, given, defaults }, async () => {
@@ -106,7 +136,9 @@ export async function deleteRoom(link: string, options: Options = {}): Promise<v
     );
   });
   if (failed) throw failure(failed.code, failed.message);
-  forgetRoom(page.storage, new URLSearchParams(page.fragment).get("room") ?? "");
+  const name = new URLSearchParams(page.fragment).get("room") ?? "";
+  forgetRoom(page.storage, name);
+  forgetKey(page.storage, name);
 }
 
 const needsPage =
@@ -145,7 +177,8 @@ function waitUntilRunning(cluster: Tabraft, loading: Promise<unknown>, options: 
           over();
           resolve(cluster);
         } else if (!willStart(state)) {
-          refuse(state.problem === "link" ? explainBadLink(state.reason, options) : state.reason, state.problem);
+          const linkFault = options.key ? state.reason : hasNoKey(options.room);
+          refuse(state.problem === "link" ? explainBadLink(linkFault) : state.reason, state.problem);
         }
       }),
     ];
@@ -162,12 +195,13 @@ function waitUntilRunning(cluster: Tabraft, loading: Promise<unknown>, options: 
   });
 }
 
-/** The cause is a damaged invitation, or a program that tries to choose the name or the key. */
-function explainBadLink(reason: string, { room, key }: Options): string {
-  const fault = key ? reason : `The room ${JSON.stringify(room)} has no key`;
+const hasNoKey = (room?: string) => `The room ${JSON.stringify(room)} has no key`;
+
+/** The cause is a damaged or missing invitation, or a program that tries to choose the name or the key. */
+function explainBadLink(fault: string): string {
   return (
     `${fault}. You cannot choose a name or a key: join() with room: "new" makes the name and the key. ` +
-    "To join an existing room, pass both from its invitation."
+    "To join an existing room, open its invitation, or pass both from it."
   );
 }
 

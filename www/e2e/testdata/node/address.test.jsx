@@ -6,13 +6,17 @@ import { startTransition, StrictMode, useEffect, useInsertionEffect, useLayoutEf
 import { createContext, Fragment, Suspense, use, useContext } from "react";
 import { flushSync } from "react-dom";
 import { createRoot } from "react-dom/client";
+import { join } from "tabraft";
 import { RoomProvider, useCluster, useMachine, useRoom } from "tabraft/react";
 import { createRoom } from "tabraft/testing";
 import { afterAll, afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 
 // join() needs a browser, so it returns a member of a room in memory.
 vi.mock("tabraft", () => ({
-  join: async ({ room }) => ({ ...[friend, own].find((m) => m.state().room.name === room), leave: async () => {} }),
+  join: vi.fn(async ({ room }) => ({
+    ...[friend, own].find((m) => m.state().room.name === room),
+    leave: async () => {},
+  })),
 }));
 const rooms = [await createRoom({ members: 1 }), await createRoom({ members: 1 })],
   [friend, own] = rooms.map((room) => room.members[0]);
@@ -398,4 +402,15 @@ test("a router learns of an invitation that the user opens", async () => {
   location.hash = fragmentOf(own);
   await until(() => expect(replaceState).toHaveBeenCalledWith(history.state, "", location.href));
   replaceState.mockRestore();
+});
+
+test.each([{}, { key: undefined }])("join() may look up the key only if the options lack it: %o", async (rest) => {
+  const Page = () => void (hook = ways.useMachine());
+  root.render(
+    <RoomProvider options={{ room: own.state().room.name, ...rest }}>
+      <Page />
+    </RoomProvider>,
+  );
+  await until(() => expect(hook?.ready).toBe(true));
+  expect("key" in join.mock.lastCall[0]).toBe("key" in rest);
 });

@@ -34,6 +34,8 @@ const noAddress = { subscribe: () => () => {}, wanted: () => "" };
 function sourceOf({ options: provided, cluster }: Provision, invitation: string, own?: Options): RoomSource {
   const entries = [...Object.entries(provided ?? {}), ...new URLSearchParams(invitation), ...Object.entries(own ?? {})];
   const options = Object.fromEntries(entries.filter(([, value]) => value !== undefined));
+  // Without the property, join() would look the key up.
+  if ("room" in options && entries.some(([name]) => name === "key")) options.key ??= "";
   const key = JSON.stringify(["room", cluster ? idOf(cluster) : Object.entries(options).sort()]);
   return roomSource(key, options, cluster);
 }
