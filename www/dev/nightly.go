@@ -60,6 +60,11 @@ var (
 		"TestSoak", "TestWalkThroughTheLab", "TestWalkThroughTheLessons", "TestWalkThroughRooms",
 		"TestWalkWithReactRouter", "TestPeopleComeAndGoInTheRouterGuide",
 	}
+	// builtReleases has the commits that browser tests build from the repository's history.
+	builtReleases = map[string][]string{
+		"TestReleasedPagesPlayWithNewOnes":    baseline.ReactReleases,
+		"TestReleasedListRunsOnTodaysPackage": {"3d486661"},
+	}
 	// installations are the browser tests that build and install tabraft as its users do.
 	installations = []string{
 		"TestRelease", "TestCommandsWorkInEachPlace", "TestWholeBuildInAnUnusualPlace", "TestPackageFromGit",
@@ -89,7 +94,10 @@ func isOfRelease(t test) bool {
 	return t.module == deployModule || t.module == browserModule && slices.Contains(installations, t.name)
 }
 
-func usesNext(t test) bool { return strings.HasSuffix(t.name, "Next") }
+func usesFramework(t test) bool {
+	hasSuffix := func(framework string) bool { return strings.HasSuffix(t.name, framework) }
+	return slices.ContainsFunc([]string{"Next", "SvelteKit", "Vue"}, hasSuffix)
+}
 
 func isBenchmark(t test) bool {
 	return strings.HasPrefix(t.module, "raft/bench") || slices.Contains(browserBenchmarks, t.name)
@@ -122,13 +130,13 @@ func thenMake(args ...string) func(*testRun, []test) error {
 }
 
 func searchBrowsers(r *testRun, tests []test) error {
-	if slices.ContainsFunc(tests, usesNext) && isInstalled("npm") {
-		if err := r.build(nextModules); err != nil {
+	if slices.ContainsFunc(tests, usesFramework) && isInstalled("npm") {
+		if err := r.build(frameworks); err != nil {
 			return err
 		}
 	}
-	if slices.ContainsFunc(tests, func(t test) bool { return t.name == "TestReleasedPagesPlayWithNewOnes" }) {
-		if err := r.downloadModulesOf(baseline.ReactReleases); err != nil {
+	for _, t := range tests {
+		if err := r.downloadModulesOf(builtReleases[t.name]); err != nil {
 			return err
 		}
 	}

@@ -14,19 +14,20 @@ var nodeModules = &artifact{
 	step:    func(sh *shell) error { return sh.installLocked("www") },
 }
 
-// nextModules are the packages for the nightly tests with Next.js, which make their projects in build/next.
-var nextModules = &artifact{
-	name: "next", doing: "installing Next.js into build/next",
+// frameworks are the packages for the nightly tests with Next.js, SvelteKit and Vue, which make their projects in
+// build/frameworks.
+var frameworks = &artifact{
+	name: "frameworks", doing: "installing Next.js, SvelteKit and Vue into build/frameworks",
 	inputs:  []string{"www/e2e/testdata/routers/package.json", "www/e2e/testdata/routers/package-lock.json"},
-	outputs: []string{"build/next/node_modules/.package-lock.json"},
+	outputs: []string{"build/frameworks/node_modules/.package-lock.json"},
 	step: func(sh *shell) error {
 		for _, name := range []string{"package.json", "package-lock.json"} {
 			text, err := os.ReadFile("www/e2e/testdata/routers/" + name)
-			if err := cmp.Or(err, writeFile("build/next/"+name, string(text))); err != nil {
+			if err := cmp.Or(err, writeFile("build/frameworks/"+name, string(text))); err != nil {
 				return err
 			}
 		}
-		return sh.installLocked("build/next")
+		return sh.installLocked("build/frameworks")
 	},
 }
 

@@ -18,10 +18,17 @@ import (
 func newGuideApp(t *testing.T) *routerApp {
 	app := newViteApp(t)
 	app.addForReactRouter()
-	app.add("index.html", doctest.Find(t, `src="/main.jsx"`))
-	app.add("lists.jsx", doctest.Find(t, "function ListRoom"))
-	app.add("main.jsx", withProbes(doctest.Find(t, "createBrowserRouter"), "."))
+	app.addBlocks("", withProbes(guideFiles(t, "lists.js", "List.jsx", "main.jsx"), ".")...)
+	app.addBlocks("", doctest.Find(t, `src="/main.jsx"`))
 	return app
+}
+
+// guideFiles returns the code of the guide's scripts with the given names.
+func guideFiles(t *testing.T, names ...string) (blocks []string) {
+	for _, name := range names {
+		blocks = append(blocks, doctest.Find(t, "// "+name+"\n"))
+	}
+	return blocks
 }
 
 func TestRouterGuide(t *testing.T) {
@@ -37,19 +44,13 @@ func TestRouterGuideInNext(t *testing.T) {
 	t.Parallel()
 	app := newNextApp(t)
 	app.addForNext()
-	app.add("app/lists.jsx", doctest.Find(t, "function ListRoom"))
-	for _, code := range doctest.Blocks(t) {
-		name, _, _ := strings.Cut(strings.TrimPrefix(code, "// "), "\n")
-		if strings.Contains(code, "<Items />") {
-			code = withProbes(code, "../..")
-		}
-		app.add(name, code)
-	}
+	app.addBlocks("app/", guideFiles(t, "lists.js", "List.jsx")...)
+	app.addBlocks("", withProbes(doctest.Blocks(t), "../..")...)
 	policy := strings.TrimSpace(doctest.Find(t, "default-src 'self'; script-src"))
 	app.policy = strings.Replace(policy, "script-src", "script-src 'unsafe-inline'", 1)
 	page := app.serve(buildWithNext(app.project))
 	t.Run("one user", func(t *testing.T) { walkThroughLists(t, page, app.signaling) })
-	t.Run("people come and go", func(t *testing.T) { holdMeeting(t, page) })
+	t.Run("people come and go", func(t *testing.T) { holdMeeting(t, page, inReact) })
 }
 
 // A listWalk is a user with one tab, and a model of the list that it must show.
@@ -69,10 +70,10 @@ func walkThroughLists(t *testing.T, page string, signaling *server) {
 
 	// No room opens without a key, not even the one that would be created.
 	w.navigate(page + "lists/new")
-	waitText(t, w.tab, "main", "Ask for an invitation", loadTimeout)
+	waitText(t, w.tab, "main", "You need an invitation", loadTimeout)
 	// The first key is kept even if the user signs in before the page has joined.
 	w.navigate(page + w.invitation(w.lists[0])[1:])
-	waitTrue(t, w.tab, "the key", loadTimeout, "Object.keys(localStorage).some((key) => key.startsWith('key/'))")
+	waitTrue(t, w.tab, "the key", loadTimeout, "Object.keys(localStorage).some((key) => key.startsWith('tabraft/key/'))")
 	w.current = w.lists[0].Name
 	w.signIn()
 
@@ -143,10 +144,10 @@ func (w *listWalk) followInvitation() {
 
 func (w *listWalk) createList() {
 	w.navigate(w.page)
-	waitForStartPage(w.t, w.tab)
+	inReact.waitForStartPage(w.t, w.tab)
 	w.click("button")
 	link := waitText(w.t, w.tab, "output", "#room=", loadTimeout)
-	room := roomOfLink(w.tab, "location.href")
+	room := roomOfLink(w.tab, `document.querySelector("output").textContent`)
 	if want := w.page + w.invitation(room)[1:]; link != want {
 		w.t.Errorf("the invitation is %s, want %s", link, want)
 	}
@@ -155,14 +156,6 @@ func (w *listWalk) createList() {
 	w.click("input[name=item]")
 	w.press("milk at " + room.Name + "\r")
 	waitText(w.t, w.tab, "ul", "milk", spreadTimeout)
-}
-
-// waitForStartPage waits until the button "New list" works. Next.js shows it before that.
-func waitForStartPage(t *testing.T, tb *tab) {
-	t.Helper()
-	waitTrue(t, tb, "the start page", loadTimeout, `location.pathname === "/" &&
-		document.querySelector("button")?.textContent === "New list" &&
-		Object.keys(document.querySelector("button")).some((key) => key.startsWith("__reactProps"))`)
 }
 
 // signIn visits another origin, which redirects to the list's path as an identity provider does.

@@ -17,7 +17,31 @@ func TestPeopleComeAndGoInTheRouterGuide(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	app := newGuideApp(t)
-	holdMeeting(t, app.serve(buildWithVite(app.project, "/")))
+	holdMeeting(t, app.serve(buildWithVite(app.project, "/")), inReact)
+}
+
+// A framework says how a test drives the guide's application.
+type framework struct {
+	// isHydrated is a JavaScript condition. A page that a server has rendered shows its button before that works.
+	isHydrated string
+	// followLink goes to another path without loading the page.
+	followLink func(tb *tab, to string)
+}
+
+var inReact = framework{
+	isHydrated: `Object.keys(document.querySelector("button")).some((key) => key.startsWith("__reactProps"))`,
+	followLink: func(tb *tab, to string) {
+		tb.eval(fmt.Sprintf("router.setTarget(%q)", to), nil)
+		waitTrue(tb.t, tb, "the link", loadTimeout, fmt.Sprintf("router.target === %q", to))
+		tb.eval(`document.querySelector("#target").click()`, nil) // a long list pushes it out of the window
+	},
+}
+
+// waitForStartPage waits until the button "New list" works.
+func (f framework) waitForStartPage(t *testing.T, tb *tab) {
+	t.Helper()
+	waitTrue(t, tb, "the start page", loadTimeout, `location.pathname === "/" &&
+		document.querySelector("button")?.textContent === "New list" && `+f.isHydrated)
 }
 
 // A person has at most one tab.
@@ -29,6 +53,7 @@ type person struct {
 }
 
 type meeting struct {
+	framework
 	t          *testing.T
 	invitation string
 	owner      *person
@@ -37,16 +62,25 @@ type meeting struct {
 	acknowledged []string
 }
 
-func holdMeeting(t *testing.T, page string) {
-	m := &meeting{t: t}
+// newMeeting lets the owner create a list. The guests have not opened it yet.
+func newMeeting(t *testing.T, page string, f framework) *meeting {
+	m := &meeting{framework: f, t: t}
 	for _, name := range []string{"the owner", "the first guest", "the second guest"} {
 		m.people = append(m.people, &person{name: name, browser: startBrowser(t, browserOptions{})})
 	}
 	m.owner = m.people[0]
 	m.createList(page)
-	m.followTheGuidesTable()
+	return m
+}
 
-	random, rounds := tier.Rand(t), 1
+func holdMeeting(t *testing.T, page string, f framework) {
+	m := newMeeting(t, page, f)
+	m.followTheGuidesTable()
+	m.comeAndGo()
+}
+
+func (m *meeting) comeAndGo() {
+	random, rounds := tier.Rand(m.t), 1
 	if tier.Enabled("nightly") {
 		rounds = 4
 	}
@@ -68,12 +102,12 @@ func holdMeeting(t *testing.T, page string) {
 // recordRequests notes whether the page has ever asked its user to get an invitation, however briefly.
 const recordRequests = `new MutationObserver((changes) => {
 	const texts = changes.flatMap(({ target, addedNodes }) => [target, ...addedNodes]).map((node) => node.textContent)
-	window.hasAsked ||= texts.some((text) => /ask for an? /i.test(text))
+	window.hasAsked ||= texts.some((text) => /an invitation|ask for an? /i.test(text))
 }).observe(document.querySelector("main"), { subtree: true, childList: true, characterData: true })`
 
 func (m *meeting) createList(page string) {
 	m.owner.tab, m.owner.isInList = m.owner.browser.open(page), true
-	waitForStartPage(m.t, m.owner.tab)
+	m.waitForStartPage(m.t, m.owner.tab)
 	m.owner.eval(recordRequests, nil)
 	m.owner.click("button")
 	m.invitation = waitText(m.t, m.owner, "output", "#room=", loadTimeout)
@@ -132,10 +166,8 @@ func (m *meeting) waitInList(p *person) {
 
 func (m *meeting) leaveByLink(p *person) {
 	m.t.Log(p.name, "follows a link to the start page")
-	p.eval(`router.setTarget("/")`, nil)
-	waitTrue(m.t, p, "the link", loadTimeout, `router.target === "/"`)
-	p.eval(`document.querySelector("#target").click()`, nil) // a long list pushes it out of the window
-	waitForStartPage(m.t, p.tab)
+	m.followLink(p.tab, "/")
+	m.waitForStartPage(m.t, p.tab)
 	p.isInList = false
 }
 
@@ -193,12 +225,12 @@ func (m *meeting) submit(p *person, item string) (isShown bool) {
 		if (button) {
 			Object.assign(window, { hasAlerted: false, alert: () => { window.hasAlerted = true } })
 			input.value = %q
+			input.dispatchEvent(new Event("input"))
 			button.click()
 		}
 		Boolean(button) || document.querySelector("main").innerText
 	}`, item))
 	shows := fmt.Sprintf(`[...document.querySelectorAll("li")].some((row) => row.textContent === %q)`, item)
-	// React empties the form when its action has ended.
 	waitTrue(m.t, p, "the result of "+item, loadTimeout,
 		`document.querySelector("input[name=item]").value === "" && (hasAlerted || `+shows+")")
 	p.eval(shows, &isShown)

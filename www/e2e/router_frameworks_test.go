@@ -1,0 +1,87 @@
+package e2e
+
+// The applications of the guide routers.md for SvelteKit and Vue, exactly as it prints them.
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/tier"
+)
+
+func TestRouterGuideInSvelteKit(t *testing.T) {
+	tier.Nightly(t)
+	t.Parallel()
+	app := newFrameworkApp(t)
+	app.addBlocks("src/", guideFiles(t, "lists.js", "open-list.js")...)
+	app.addBlocks("", doctest.Blocks(t)...)
+	useGuideApp(t, app.serve(buildWithSvelteKit(app.project)), framework{
+		isHydrated: `document.querySelector("#svelte-announcer") !== null`,
+		followLink: func(tb *tab, to string) {
+			const click = `document.body.appendChild(Object.assign(document.createElement("a"), { href: %q })).click()`
+			tb.eval(fmt.Sprintf(click, to), nil)
+		},
+	})
+}
+
+func TestRouterGuideInVue(t *testing.T) {
+	tier.Nightly(t)
+	t.Parallel()
+	app := newFrameworkApp(t)
+	app.addBlocks("", guideFiles(t, "lists.js")...)
+	app.addBlocks("", doctest.Blocks(t)...)
+	app.policy = strings.TrimSpace(doctest.Find(t, "default-src 'self'; script-src"))
+	useGuideApp(t, app.serve(buildWithVite(app.project, "/")), framework{
+		isHydrated: "true",
+		followLink: func(tb *tab, to string) {
+			const push = `document.querySelector("main").__vue_app__.config.globalProperties.$router.push(%q)`
+			tb.eval(fmt.Sprintf(push, to), nil)
+		},
+	})
+}
+
+func useGuideApp(t *testing.T, page string, f framework) {
+	t.Run("two lists", func(t *testing.T) { switchLists(t, page, f) })
+	t.Run("people come and go", func(t *testing.T) { holdMeeting(t, page, f) })
+}
+
+// switchLists takes a guest from one list to another, in each way that does not open a tab.
+func switchLists(t *testing.T, page string, f framework) {
+	m := newMeeting(t, page, f)
+	other := &meeting{framework: f, t: t, owner: m.people[1]}
+	other.createList(page)
+	path, _, _ := strings.Cut(m.invitation, "#")
+	guest := m.people[2]
+	guest.tab = guest.browser.open(page + "lists/new")
+	waitText(t, guest, "main", "You need an invitation", loadTimeout)
+	guest.navigate(path)
+	waitText(t, guest, "main", "You need an invitation", loadTimeout)
+
+	guest.leaveBy(fmt.Sprintf("location.assign(%q)", m.invitation))
+	m.waitInList(guest)
+	m.add(guest)
+	f.followLink(guest.tab, strings.TrimPrefix(other.invitation, strings.TrimSuffix(page, "/")))
+	other.waitInList(guest)
+	other.add(guest)
+
+	// An item that is added just before a link is followed still arrives, and in its own list.
+	guest.eval(`{
+		const input = document.querySelector("input[name=item]")
+		input.value = "Hasty"
+		input.dispatchEvent(new Event("input"))
+		input.form.querySelector("button").click()
+	}`, nil)
+	f.followLink(guest.tab, strings.TrimPrefix(path, strings.TrimSuffix(page, "/")))
+	m.waitInList(guest)
+	m.add(guest)
+	waitText(t, other.owner, "ul", "Hasty", spreadTimeout)
+	waitTrue(t, guest, "only this list's items", spreadTimeout, `!/Hasty/.test(document.body.innerText)`)
+
+	guest.leaveBy(fmt.Sprintf("location.assign(%q)", m.invitation[:len(m.invitation)-3]))
+	waitText(t, guest, "main", "Copy all of it", loadTimeout)
+	guest.navigate(path)
+	m.waitInList(guest)
+	m.add(guest)
+}
