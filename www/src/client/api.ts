@@ -405,7 +405,7 @@ export interface Machine<S, A> {
   /** Resolves when this page has loaded the room's state. */
   readonly ready: Promise<void>;
   /** Why this replica has stopped, if it has. Its code is "outdated", "diverged", "stopped" or "failed". */
-  readonly error: Error | undefined;
+  readonly error: (Error & Partial<Failure>) | undefined;
   readonly status: MachineStatus;
   /**
    * Applies an action in all pages, at most once. Resolves to the resulting state once the action is committed.
@@ -416,7 +416,7 @@ export interface Machine<S, A> {
    * Calls `fn` with the room's state, and again after each change; actions that arrive together cause one call.
    * `onError` is called if the replica stops. Returns a function that unsubscribes.
    */
-  subscribe(fn: (state: S) => void, onError?: (error: Error) => void): () => void;
+  subscribe(fn: (state: S) => void, onError?: (error: Error & Partial<Failure>) => void): () => void;
   /** Calls `fn` with the status, and again after each change. Returns a function that unsubscribes. */
   onStatus(fn: (status: MachineStatus) => void): () => void;
   /** Stops this replica once its pending actions have settled. The room keeps the state. */
@@ -649,14 +649,14 @@ export interface Options {
    * Without the property `key`, join() takes the key from an invitation to the room in the page's address. Otherwise it
    * uses the key that it has remembered when this browser created the room, or opened it in that way.
    */
-  room?: string;
-  key?: string;
+  room?: string | undefined;
+  key?: string | undefined;
   /**
    * URL of a page on the signaling server, such as "http://localhost:8080/", or of an MQTT broker, such as
    * "mqtt+wss://USER:PASSWORD@HOST/mqtt". The default is the site that served this module. "" disables signaling, so
    * that only the tabs of one browser connect.
    */
-  signal?: string;
+  signal?: string | undefined;
   /**
    * Who votes. "fixed", the default, gives every tab a vote, up to five, so a room stops when half of them have gone.
    * With "dynamic", an odd number of the devices that are present vote, and the room continues as guests leave one
@@ -665,11 +665,11 @@ export interface Options {
    *
    * The room keeps the value that its creator's browser passed last. Other browsers follow the room.
    */
-  quorum?: "fixed" | "dynamic" | "host";
+  quorum?: "fixed" | "dynamic" | "host" | undefined;
   /** The name under which this browser stores the servers and rooms. The default is "tabraft". */
-  storage?: string;
+  storage?: string | undefined;
   /** URL of tab.wasm, the server's program. Needed only if the bundler does not copy that file. */
-  program?: string | URL;
+  program?: string | URL | undefined;
 }
 
 /**

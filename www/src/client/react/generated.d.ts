@@ -1,7 +1,7 @@
 // Code generated from hooks.ts. DO NOT EDIT.
 
 import type { ReactElement, ReactNode } from "react";
-import { type Definition, type MachineStatus, type Options, type Tabraft } from "tabraft";
+import { type Definition, type Failure, type MachineStatus, type Options, type Tabraft } from "tabraft";
 /** The status of a machine. Until this page has joined, `cluster` is undefined and `device` is empty. */
 export type Status = MachineStatus & {
   cluster: Tabraft | undefined;
@@ -33,7 +33,7 @@ export declare function useCluster(
 ): [
   entries: Record<string, string>,
   cluster: Tabraft | undefined,
-  error: Error | undefined,
+  error: (Error & Partial<Failure>) | undefined,
   status: Omit<Status, "present">,
 ];
 /**
@@ -45,4 +45,4 @@ export declare function useMachine<S, A>(
   name: string,
   definition: Definition<S, A>,
   options?: Options,
-): [state: S, dispatch: (action: A) => Promise<S>, error: Error | undefined, status: Status];
+): [state: S, dispatch: (action: A) => Promise<S>, error: (Error & Partial<Failure>) | undefined, status: Status];

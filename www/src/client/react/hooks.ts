@@ -6,7 +6,7 @@
 import { createContext, createElement, Fragment, startTransition } from "react";
 import { useContext, useEffect, useMemo, useReducer, useSyncExternalStore } from "react";
 import type { ReactElement, ReactNode } from "react";
-import { join, type Definition, type MachineStatus, type Options, type Tabraft } from "tabraft";
+import { join, type Definition, type Failure, type MachineStatus, type Options, type Tabraft } from "tabraft";
 import { roomStatus } from "../status";
 import { failure } from "../store";
 import { Address, addressOf } from "./address";
@@ -136,7 +136,7 @@ export function useCluster(
 ): [
   entries: Record<string, string>,
   cluster: Tabraft | undefined,
-  error: Error | undefined,
+  error: (Error & Partial<Failure>) | undefined,
   status: Omit<Status, "present">,
 ] {
   const { room, cluster, isObsolete } = useHookRoom(options),
@@ -156,7 +156,7 @@ export function useMachine<S, A>(
   name: string,
   definition: Definition<S, A>,
   options?: Options,
-): [state: S, dispatch: (action: A) => Promise<S>, error: Error | undefined, status: Status] {
+): [state: S, dispatch: (action: A) => Promise<S>, error: (Error & Partial<Failure>) | undefined, status: Status] {
   const { room, cluster, binding, isObsolete } = useHookRoom(options),
     rules = useMemo(() => definition, [binding, name, definition.version]),
     dispatch = useMemo(() => dispatcher(binding, name, rules), [binding, name, rules]),
