@@ -333,7 +333,8 @@ var controls = map[string]call{
 	// leave(): Promise<void>
 	//
 	// Stops this page's server permanently. Unless the room's quorum is fixed, it first hands over its vote. After
-	// several calls of join(), only the last leave() stops it.
+	// several calls of join(), only the last leave() stops it. It does not wait for unfinished calls, which fail with
+	// `stopped`, so await your writes first.
 	//
 	// With `handOver`, a leader also transfers its leadership.
 	"leave": {local: func(p *page, _ arguments) {

@@ -413,11 +413,12 @@ export interface Machine<S, A> {
    */
   dispatch(action: A): Promise<S>;
   /**
-   * Calls `fn` with the room's state, and again after each change; actions that arrive together cause one call.
-   * `onError` is called if the replica stops. Returns a function that unsubscribes.
+   * Calls `fn` with the room's state once that is loaded, but never before it has returned. It calls `fn` again after
+   * each change; actions that arrive together cause one call. `onError` is called if the replica stops. Returns a
+   * function that unsubscribes.
    */
   subscribe(fn: (state: S) => void, onError?: (error: Error & Partial<Failure>) => void): () => void;
-  /** Calls `fn` with the status, and again after each change. Returns a function that unsubscribes. */
+  /** Calls `fn` with the status in a microtask, and again after each change. Returns a function that unsubscribes. */
   onStatus(fn: (status: MachineStatus) => void): () => void;
   /** Stops this replica once its pending actions have settled. The room keeps the state. */
   close(): void;
@@ -633,7 +634,8 @@ export interface Tabraft {
    * browser; with join(), to this page until it reloads. */
   settings(change?: Partial<Settings>): Promise<Settings>;
   /** Stops this page's server permanently. Unless the room's quorum is fixed, it first hands over its vote. After
-   * several calls of join(), only the last leave() stops it.
+   * several calls of join(), only the last leave() stops it. It does not wait for unfinished calls, which fail with
+   * `stopped`, so await your writes first.
    *
    * With `handOver`, a leader also transfers its leadership. */
   leave(): Promise<void>;

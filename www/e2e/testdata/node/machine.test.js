@@ -93,6 +93,24 @@ test("bad input gets a clear error and changes nothing", async (t) => {
   }
 });
 
+test("subscribe() and onStatus() do not call at once, and leave() does not wait for a write", async (t) => {
+  const room = await roomOf(t),
+    [member] = room.members,
+    machine = member.machine("m", counter),
+    calls = [];
+  await machine.ready;
+  machine.subscribe(() => calls.push("state"));
+  machine.onStatus(() => calls.push("status"));
+  assert.deepEqual(calls, []);
+  await Promise.resolve();
+  assert.deepEqual(calls, ["state", "status"]);
+
+  await room.cutOff(member);
+  const refused = assert.rejects(member.put("a", "b"), { code: "stopped" });
+  await member.leave();
+  await refused;
+});
+
 test("a subscriber is called initially and after changes, also through a Proxy or destructured", async (t) => {
   const room = await roomOf(t, 1),
     { machine } = new Proxy(room.members[0], {});
