@@ -3,6 +3,7 @@
 package main
 
 import (
+	"bytes"
 	"flag"
 	"maps"
 	"os"
@@ -109,5 +110,25 @@ func rewrite(t *testing.T, name string, change func(text string) string) {
 		t.Errorf("%s is older than the comments in Go: go generate ./wasm/cmd/tab", name)
 	default:
 		must.Succeed(t, os.WriteFile(name, []byte(want), 0o644))
+	}
+}
+
+func TestReferenceNamesEveryValueOfAField(t *testing.T) {
+	types, err := os.ReadFile("../../../www/src/client/api.ts")
+	must.Succeed(t, err)
+	page, err := os.ReadFile("../../../www/docs/reference/state.md")
+	must.Succeed(t, err)
+	for _, field := range []string{"role", "link", "transport"} {
+		union := regexp.MustCompile(`(?i)export type ` + field + ` =[^;]+`).Find(types)
+		rows := slices.Concat(regexp.MustCompile("(?m)^\\| `"+field+"` .*").FindAll(page, -1)...)
+		values := regexp.MustCompile(`"\w+"`).FindAll(union, -1)
+		if len(values) == 0 {
+			t.Errorf("api.ts has no type for %s", field)
+		}
+		for _, value := range values {
+			if !bytes.Contains(rows, value) {
+				t.Errorf("the row of %s lacks %s", field, value)
+			}
+		}
 	}
 }

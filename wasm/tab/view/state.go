@@ -21,7 +21,8 @@ const (
 
 // Standing is a server's role and the state of its log. Servers report it to one another.
 type Standing struct {
-	// The server's role, such as "leader", "follower" or "candidate".
+	// A voter is "leader", "follower", "candidate" or "precandidate". A member without a vote is "learner", or
+	// "standby" if the room has five voters. A "joining" server is no member, and a "stopped" one is not running.
 	Role string `json:"role"` // Role
 	// True if the server's tab is in the background.
 	Hidden bool `json:"hidden"`
@@ -187,7 +188,9 @@ type Member struct {
 	RemovalMs *int64 `json:"removalMs"`
 	// Round-trip time of the last answered ping, in milliseconds; null before the first one.
 	RTTMs *float64 `json:"rttMs"`
-	// State of the connection over `transport` or, if there is none, of the WebRTC connection attempt.
+	// State of the connection over `transport` or, if there is none, of the WebRTC connection attempt: "waiting"
+	// before an attempt, "connecting", "open", "probing" while a keepalive is overdue, or "down" if the member is not
+	// in the room or either side lacks WebRTC. It is "self" for this server.
 	Link string `json:"link"` // Link
 	// "webrtc", "broadcast" between the tabs of one browser, or empty without a connection.
 	Transport string `json:"transport"` // Transport

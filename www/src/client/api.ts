@@ -18,7 +18,8 @@ export type Transport = "webrtc" | "broadcast" | "";
 
 /** Standing is a server's role and the state of its log. Servers report it to one another. */
 export interface Standing {
-  /** The server's role, such as "leader", "follower" or "candidate". */
+  /** A voter is "leader", "follower", "candidate" or "precandidate". A member without a vote is "learner", or
+   * "standby" if the room has five voters. A "joining" server is no member, and a "stopped" one is not running. */
   role: Role;
   /** True if the server's tab is in the background. */
   hidden: boolean;
@@ -76,7 +77,9 @@ export interface Member extends Standing {
   removalMs: number | null;
   /** Round-trip time of the last answered ping, in milliseconds; null before the first one. */
   rttMs: number | null;
-  /** State of the connection over `transport` or, if there is none, of the WebRTC connection attempt. */
+  /** State of the connection over `transport` or, if there is none, of the WebRTC connection attempt: "waiting"
+   * before an attempt, "connecting", "open", "probing" while a keepalive is overdue, or "down" if the member is not
+   * in the room or either side lacks WebRTC. It is "self" for this server. */
   link: Link;
   /** "webrtc", "broadcast" between the tabs of one browser, or empty without a connection. */
   transport: Transport;
