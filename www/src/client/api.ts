@@ -1,5 +1,4 @@
 // The API of window.tabraft and join(). It is public and stable: the page, the tests and users' scripts all use it.
-// The page only renders what state() returns, and contains no Raft logic.
 //
 // `go generate ./wasm/cmd/tab` generates the interfaces that also exist in Go, from wasm/cmd/tab and wasm/tab/view.
 // Change those and their comments there.
