@@ -149,8 +149,7 @@ const (
 type Waiting struct {
 	// Ids of the voters that this server cannot reach.
 	Missing []raft.ID `json:"missing"`
-	// True if the wait may still end by itself, as during an election. It turns false after 10 s if the missing voters
-	// have gone, and after 30 s in any case. If voters are missing, they must then return, or somebody calls found().
+	// True if the wait may still end by itself, as during an election.
 	Helps bool `json:"helps"`
 }
 
@@ -194,9 +193,8 @@ type Member struct {
 	Link string `json:"link"` // Link
 	// "webrtc", "broadcast" between the tabs of one browser, or empty without a connection.
 	Transport string `json:"transport"` // Transport
-	// In a room of more than 12 servers, non-voters are not connected to each other. via is then the id of the server
-	// that forwards the member's reports, and link and transport describe the connection to that server. Otherwise
-	// empty.
+	// Id of the server that forwards the member's reports, as between the learners of a large room. `link` and
+	// `transport` then describe the connection to that server. Otherwise empty.
 	Via raft.ID `json:"via"`
 	// True if link(), isolate() or partition() cuts the link, in one direction or in both. A partition
 	// does not stop the reports of the servers.
@@ -303,7 +301,7 @@ type LogWrite struct {
 	Old   *string `json:"old"`
 }
 
-// Kept is a server of this room whose data is archived in this browser. read(id) exports it; found(id) restores it.
+// Kept is a server of this room whose data is archived in this browser.
 type Kept struct {
 	// Id of the server, and the argument for read() and found().
 	ID raft.ID `json:"id"`
@@ -325,7 +323,7 @@ type Kept struct {
 // Settings are the options that can be changed while a server runs.
 type Settings struct {
 	// A leader removes a server that is unreachable for this many milliseconds; a voter only to lower the quorum.
-	// 0 means never, and 1 to 999 count as 1000. A room whose quorum is not fixed keeps the 16 that left last.
+	// 0 means never, and 1 to 999 count as 1000. Unless the quorum is fixed, it keeps the ones that left last.
 	RemoveAfterMs int64 `json:"removeAfterMs"`
 	// If true, a leader hands over leadership when its tab is closed.
 	HandOver bool `json:"handOver"`

@@ -82,9 +82,8 @@ export interface Member extends Standing {
   link: Link;
   /** "webrtc", "broadcast" between the tabs of one browser, or empty without a connection. */
   transport: Transport;
-  /** In a room of more than 12 servers, non-voters are not connected to each other. via is then the id of the server
-   * that forwards the member's reports, and link and transport describe the connection to that server. Otherwise
-   * empty. */
+  /** Id of the server that forwards the member's reports, as between the learners of a large room. `link` and
+   * `transport` then describe the connection to that server. Otherwise empty. */
   via: string;
   /** True if link(), isolate() or partition() cuts the link, in one direction or in both. A partition
    * does not stop the reports of the servers. */
@@ -113,7 +112,7 @@ export interface Progress {
   snapshotSize: number;
 }
 
-/** Kept is a server of this room whose data is archived in this browser. read(id) exports it; found(id) restores it. */
+/** Kept is a server of this room whose data is archived in this browser. */
 export interface Kept {
   /** Id of the server, and the argument for read() and found(). */
   id: string;
@@ -159,7 +158,7 @@ export interface Votes {
 /** Settings are the options that can be changed while a server runs. */
 export interface Settings {
   /** A leader removes a server that is unreachable for this many milliseconds; a voter only to lower the quorum.
-   * 0 means never, and 1 to 999 count as 1000. A room whose quorum is not fixed keeps the 16 that left last. */
+   * 0 means never, and 1 to 999 count as 1000. Unless the quorum is fixed, it keeps the ones that left last. */
   removeAfterMs: number;
   /** If true, a leader hands over leadership when its tab is closed. */
   handOver: boolean;
@@ -193,8 +192,7 @@ export interface Voting {
 export interface Waiting {
   /** Ids of the voters that this server cannot reach. */
   missing: string[];
-  /** True if the wait may still end by itself, as during an election. It turns false after 10 s if the missing voters
-   * have gone, and after 30 s in any case. If voters are missing, they must then return, or somebody calls found(). */
+  /** True if the wait may still end by itself, as during an election. */
   helps: boolean;
 }
 
