@@ -15,8 +15,8 @@ import (
 
 // This file writes the storage of a new cluster's first server: see force_cluster.go.
 
-// A cluster's ID starts with a generation of 16 bits. Older versions count forced clusters in it, and give up their own
-// cluster for any greater ID whose generation is not 0. So it stays 0, unless an older version has raised it.
+// A cluster's ID starts with a generation of 16 bits. A generation of 0 must stay 0, because an older server gives up
+// its cluster for any greater ID whose generation is not 0.
 const (
 	generationShift = 48
 	maxGeneration   = 1<<16 - 1

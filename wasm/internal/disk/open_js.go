@@ -144,8 +144,8 @@ func deleteDatabase(name string) error {
 	}
 }
 
-// firstReleased is the oldest released version of the database schema after version 2. Versions 3 to 6 were never
-// released.
+// firstReleased is the lowest version of the schema above 2 that can be opened. The versions in between have no
+// migration.
 const firstReleased = 7
 
 // upgrade migrates a database from an older version in the transaction t, preserving all data. A version that needs

@@ -8,7 +8,7 @@ export const keysOf = (storage: string): { tab: string; clicks: string; obsolete
   tab: `tabraft/tab's room/${storage}`,
   /** In localStorage: the rooms of the latest clicks. */
   clicks: `tabraft/clicks/${storage}`,
-  /** In localStorage: the room that the browser opened last, which only pages of 7aa63890 write and read. */
+  /** In localStorage: the room that an older page opened last. It contains a key, so it is only ever deleted. */
   obsolete: `tabraft/last room/${storage}`,
 });
 
