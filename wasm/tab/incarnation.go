@@ -139,8 +139,20 @@ func (inc *incarnation) close() {
 	inc.ephemeral.close()
 	go func() {
 		inc.node.Stop()
+		if errors.Is(inc.s.Err(), ErrLeft) {
+			inc.saveCommit()
+		}
 		inc.storage.Close()
 	}()
+}
+
+// saveCommit stores the stopped node's commit index, which a running node stores only after a pause. Without a leader,
+// the next incarnation could otherwise not show the last writes that this one has shown.
+func (inc *incarnation) saveCommit() {
+	if log, ok := inc.storage.(interface{ saveCommit(uint64) }); ok {
+		st := inc.node.Status()
+		log.saveCommit(min(st.CommitIndex, st.DurableIndex))
+	}
 }
 
 // sleep sleeps for d on the slow clock, or until the node stops.

@@ -451,3 +451,25 @@ func TestLifecycleEventsInAnyOrder(t *testing.T) {
 		})
 	}
 }
+
+// Both tabs close just after a write, and only one is reopened.
+func TestReopenedTabHasItsLastWriteWithoutALeader(t *testing.T) {
+	virtualWorld(t, func(t *testing.T, w *world) {
+		storages, tabs := roomOf(t, w, 2)
+		for _, s := range tabs {
+			s.SetSettings(view.Settings{}) // a handover would start an election, which saves the commit index
+		}
+		fill(tabs[0], "key", 1)
+		w.awaitSame(tabs...)
+		for _, s := range tabs {
+			s.Leave()
+		}
+		time.Sleep(time.Minute)
+		tabs[1].close()
+		reopened := storages[1].open()
+		w.await("the stored data", reopened.HasState)
+		if !reopened.has("key", 1) {
+			t.Error("the write is missing")
+		}
+	})
+}

@@ -155,7 +155,26 @@ func (h *logStore) Begin(func(error)) (node.Storage, error) {
 		h.log = log
 	}
 	h.logLoaded = true
-	return h.log, nil
+	return &incarnationLog{Log: h.log}, nil
+}
+
+// incarnationLog is the node.Storage of one incarnation.
+type incarnationLog struct {
+	*wal.Log
+	saved raft.HardState // that of the latest save
+}
+
+func (l *incarnationLog) Save(s *raft.Save, done func(error)) {
+	l.saved = s.HardState
+	l.Log.Save(s, done)
+}
+
+// saveCommit stores a higher commit index after the node has stopped. The entry at that index must be durable.
+func (l *incarnationLog) saveCommit(index uint64) {
+	if hard := l.saved; hard.Term > 0 && index > hard.Commit {
+		hard.Commit = index
+		l.Save(&raft.Save{HardState: hard}, func(error) {}) // the stored index is only a lower bound
+	}
 }
 
 func (h *logStore) SetCluster(cluster uint64) error {

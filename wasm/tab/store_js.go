@@ -197,7 +197,7 @@ func (h *browserStore) Begin(failed func(error)) (node.Storage, error) {
 	storage, err := h.logStore.Begin(failed)
 	if err == nil {
 		h.disk.OnLost(failed)
-		storage = syncStorage{storage.(*wal.Log)}
+		storage = syncStorage{storage.(*incarnationLog)}
 	}
 	return storage, err
 }
@@ -213,10 +213,10 @@ func (h *browserStore) SetRoom(room client.Room) error {
 
 // syncStorage completes a save before Save returns, where the browser allows it. With a single thread this costs
 // nothing, and the node can acknowledge the save in the same iteration of its loop.
-type syncStorage struct{ *wal.Log }
+type syncStorage struct{ *incarnationLog }
 
 func (p syncStorage) Save(s *raft.Save, done func(error)) {
-	p.Log.Save(s, done)
+	p.incarnationLog.Save(s, done)
 	runtime.Gosched() // yield to the goroutine that writes
 }
 

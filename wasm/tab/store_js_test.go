@@ -235,10 +235,10 @@ func TestSaveCompletesBeforeItReturns(t *testing.T) {
 	log, err := wal.Open(&memoryRecords{})
 	must.Succeed(t, err)
 	defer log.Close()
-	prompt := 0
+	storage, prompt := syncStorage{&incarnationLog{Log: log}}, 0
 	for term := range uint64(100) {
 		saved := make(chan error, 1)
-		syncStorage{log}.Save(&raft.Save{HardState: raft.HardState{Term: term + 1}}, func(err error) { saved <- err })
+		storage.Save(&raft.Save{HardState: raft.HardState{Term: term + 1}}, func(err error) { saved <- err })
 		prompt += len(saved)
 		must.Succeed(t, <-saved)
 	}
