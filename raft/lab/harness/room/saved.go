@@ -16,7 +16,9 @@ import (
 type saved struct {
 	store tester.Store
 
-	saving          sync.Mutex // held while the underlying Store saves
+	// saving is a lock that is held while the underlying Store saves. It is a channel, because virtual time stands still
+	// while a goroutine waits for a mutex.
+	saving          chan struct{}
 	state, snapshot []byte
 	configs         []byte
 	// isDurable is set once the Store has confirmed the fields above. Data that was only loaded may not be flushed yet.
@@ -39,9 +41,9 @@ const recentSave = 10 * time.Second
 
 var errSaved = errors.New("the stored snapshot is damaged")
 
-// open loads the data of a previous run.
-func (s *saved) open(store tester.Store, state, snapshot []byte) error {
-	s.store, s.state = store, state
+// load restores the data of a previous run. It must be called first.
+func (s *saved) load(store tester.Store, state, snapshot []byte) error {
+	s.store, s.state, s.saving = store, state, make(chan struct{}, 1)
 	if len(snapshot) > 0 {
 		size, n := binary.Uvarint(snapshot)
 		if n <= 0 || size > uint64(len(snapshot)-n) {
@@ -57,8 +59,8 @@ func (s *saved) open(store tester.Store, state, snapshot []byte) error {
 // Save implements tester.Store. It skips a state that is durable already, because many Rafts save at every heartbeat,
 // and a slow disk could not keep up with that.
 func (s *saved) Save(state, snapshot []byte) {
-	s.saving.Lock()
-	defer s.saving.Unlock()
+	s.saving <- struct{}{}
+	defer func() { <-s.saving }()
 	if !s.isDurable || !bytes.Equal(state, s.state) || !bytes.Equal(snapshot, s.snapshot) {
 		s.state, s.snapshot = bytes.Clone(state), bytes.Clone(snapshot)
 		s.save()
@@ -71,8 +73,8 @@ func (s *saved) Save(state, snapshot []byte) {
 
 // saveConfigs persists the contents of the configuration store.
 func (s *saved) saveConfigs(configs []byte) {
-	s.saving.Lock()
-	defer s.saving.Unlock()
+	s.saving <- struct{}{}
+	defer func() { <-s.saving }()
 	s.configs = configs
 	s.save()
 }

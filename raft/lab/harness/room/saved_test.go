@@ -3,7 +3,6 @@ package room
 import (
 	"context"
 	"errors"
-	"runtime"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -125,7 +124,7 @@ func (f storeFunc) Save(_, _ []byte) { f() }
 func TestOnlyChangedBytesAreWritten(t *testing.T) {
 	var s saved
 	writes := 0
-	must.Succeed(t, s.open(storeFunc(func() { writes++ }), []byte("a"), nil))
+	must.Succeed(t, s.load(storeFunc(func() { writes++ }), []byte("a"), nil))
 	for i, c := range []struct {
 		state, snapshot string
 		writes          int
@@ -150,27 +149,30 @@ func TestOnlyChangedBytesAreWritten(t *testing.T) {
 }
 
 func TestSaveWaitsForAnEqualSaveThatIsUnderWay(t *testing.T) {
-	var s saved
-	var isDurable atomic.Bool
-	wasDurable := make(chan bool, 1)
-	must.Succeed(t, s.open(storeFunc(func() {
-		if isDurable.Load() {
-			t.Error("the equal save is written again")
-			return
+	synctest.Test(t, func(t *testing.T) {
+		var s saved
+		var writes, returned atomic.Int32
+		flushed := make(chan struct{})
+		must.Succeed(t, s.load(storeFunc(func() {
+			writes.Add(1)
+			<-flushed
+		}), nil, nil))
+		for range 2 {
+			go func() {
+				s.Save([]byte("a"), nil)
+				returned.Add(1)
+			}()
+			synctest.Wait()
 		}
-		go func() {
-			s.Save([]byte("a"), nil)
-			wasDurable <- isDurable.Load()
-		}()
-		for range 10_000 { // lets the second save get as far as it can
-			runtime.Gosched()
+		if returned.Load() != 0 {
+			t.Error("Save has returned before its state was durable")
 		}
-		isDurable.Store(true)
-	}), nil, nil))
-	s.Save([]byte("a"), nil)
-	if !<-wasDurable {
-		t.Error("Save has returned before its state was durable")
-	}
+		close(flushed)
+		synctest.Wait()
+		if writes.Load() != 1 || returned.Load() != 2 {
+			t.Errorf("%d writes for %d saves, want 1 for 2", writes.Load(), returned.Load())
+		}
+	})
 }
 
 // After a failed save, the disk may have either the old or the new state.
@@ -178,7 +180,7 @@ func TestSaveAfterAFailedOneIsWritten(t *testing.T) {
 	for _, state := range []string{"old", "new"} {
 		var s saved
 		writes := 0
-		must.Succeed(t, s.open(storeFunc(func() {
+		must.Succeed(t, s.load(storeFunc(func() {
 			writes++
 			if writes == 2 {
 				panic("the disk is full")

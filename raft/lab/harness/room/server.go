@@ -132,7 +132,7 @@ func NewServer(ctx context.Context, cfg Config) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{cfg: cfg}
-	if err := s.saved.open(cfg.Store, cfg.State, cfg.Snapshot); err != nil {
+	if err := s.saved.load(cfg.Store, cfg.State, cfg.Snapshot); err != nil {
 		return nil, err
 	}
 	labgob.SetSink(func(w labgob.Warning) { s.complain(w.String()) })
