@@ -3,7 +3,8 @@
 
 import { count, duration } from "../../ui/labels";
 import type { RoomState } from "./api";
-import { appliedCommands, commandsOf } from "./commands";
+import { appliedCommands } from "./applied";
+import { commandsOf } from "./commands";
 import { crashedByUser } from "./labels";
 import type { RoomModel, Status } from "./model";
 import { type Group, raftOf } from "./quorum";

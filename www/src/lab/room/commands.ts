@@ -3,18 +3,13 @@
 
 import { maxCommands, type Mark, type ShownCommand } from "../../pictures/ring-commands";
 import type { Raft, RoomState } from "./api";
-import { formatOperation, shortPairText } from "./labels";
+import { type Applied, appliedCommands } from "./applied";
+import { formatOperation } from "./labels";
 import type { RoomModel } from "./model";
 import { raftOf } from "./quorum";
 
 /** An operation is drawn as waiting once it has taken this many milliseconds. */
 const waitingAfter = 300;
-
-/** A command that some server has applied, and the test of whether a given server has. */
-interface Applied {
-  text: string;
-  isAt(server: Raft): boolean;
-}
 
 /** Returns the commands beside each seat. */
 export function commandsOf(model: RoomModel, state: RoomState): ShownCommand[][] {
@@ -32,39 +27,6 @@ export function commandsOf(model: RoomModel, state: RoomState): ShownCommand[][]
     const shown = applied.map((command) => ({ text: command.text, mark: markOf(command) }));
     return [...shown, ...pendingAt(model, seat, known)].slice(-maxCommands);
   });
-}
-
-/** Returns the newest commands that the room has applied, oldest first. */
-export function appliedCommands(model: RoomModel, state: RoomState): Applied[] {
-  const known = model.lastKnown.filter((raft) => raft !== undefined);
-  return model.hasDatabase ? latestKeys(raftOf(state, model.groups[0]!.leader) ?? known[0]) : latestCommands(known);
-}
-
-/** Reports whether a server has applied fewer commands than another, as far as their reports show. */
-export function isBehind(server: Raft, other: Raft | undefined): boolean {
-  return server.index < (other?.index ?? 0) || (server.database?.keys ?? 0) < (other?.database?.keys ?? 0);
-}
-
-/** Returns the newest commands that any server of a bare Raft has applied, oldest first. */
-function latestCommands(servers: readonly Raft[]): Applied[] {
-  const [furthest] = [...servers].sort((a, b) => b.index - a.index);
-  return (furthest?.recent ?? []).slice(-maxCommands).map(({ index, text }) => ({
-    text,
-    isAt: ({ recent, index: last }) =>
-      last >= index && (recent?.find((own) => own.index === index)?.text ?? text) === text,
-  }));
-}
-
-/** Returns the keys that a server of a database has changed last, oldest first. */
-function latestKeys(server: Raft | undefined): Applied[] {
-  return (server?.database?.latest ?? [])
-    .slice(0, maxCommands)
-    .reverse()
-    .map((pair) => ({
-      text: shortPairText(pair),
-      isAt: ({ database }) =>
-        (database?.latest ?? []).some(({ key, value }) => key === pair.key && value === pair.value),
-    }));
 }
 
 /** Returns the writes that have entered at a seat, and that no server has applied yet. */

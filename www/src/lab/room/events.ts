@@ -2,7 +2,7 @@
 // can drop an event that is over.
 
 import type { Raft, RoomState } from "./api";
-import { isBehind } from "./commands";
+import { isBehind } from "./applied";
 import { type Group, raftOf } from "./quorum";
 
 /** The subjects of the banner's sentences. */

@@ -1,10 +1,16 @@
 // Follows a room through the story of the first page: the leader is closed, the others commit a command without it, and
 // it returns and catches up. Each tab passes its stage on in its report, because the tab that returns has seen nothing.
 
-import type { Raft, RoomState } from "./api";
-import { appliedCommands, isBehind } from "./commands";
-import type { RoomModel } from "./model";
+import type { Raft, RoomState, Seat } from "./api";
+import { appliedCommands, isBehind, type Reports } from "./applied";
 import { raftOf } from "./quorum";
+
+/** The part of a room's model that the tour follows. */
+interface Room extends Reports {
+  readonly seats: readonly Seat[];
+  /** The report of this tab's own server. */
+  readonly own: Seat["digest"];
+}
 
 /** In the stage `missed`, a command has been committed without the closed leader. A stage never decreases. */
 export const stages = { begun: 0, missed: 1, caughtUp: 2 };
@@ -18,7 +24,7 @@ export class Tour {
   /** The last reports at the latest change of the running servers or of their leader. */
   #reportsBefore: Raft[] = [];
 
-  update(model: RoomModel, state: RoomState): void {
+  update(model: Room, state: RoomState): void {
     const { seats, running, leader } = model.groups[0]!;
     this.#followCommits(model, state);
     for (const { digest } of model.seats)
@@ -29,7 +35,7 @@ export class Tour {
   }
 
   /** A command that a stopped server lacks may be older than its stop, and then proves nothing about the others. */
-  #followCommits(model: RoomModel, state: RoomState): void {
+  #followCommits(model: Room, state: RoomState): void {
     const { running, leader } = model.groups[0]!,
       hasChanged = running.join() !== this.#running;
     if (hasChanged) this.committed = "";
@@ -43,7 +49,7 @@ export class Tour {
 }
 
 /** Returns a server that was the leader when it was closed or crashed. One that moves to another tab does not count. */
-export function closedLeader({ seats, lastKnown }: RoomModel): number | undefined {
+export function closedLeader({ seats, lastKnown }: Room): number | undefined {
   return [...seats.keys()].find((seat) => {
     const { up, digest } = seats[seat]!;
     return lastKnown[seat]?.leader && (up ? digest?.trouble : !digest?.extra);
@@ -51,7 +57,7 @@ export function closedLeader({ seats, lastKnown }: RoomModel): number | undefine
 }
 
 /** Returns the running servers that lack the leader's newest command. There must be a leader. */
-export function lagging(model: RoomModel, state: RoomState): number[] {
+export function lagging(model: Room, state: RoomState): number[] {
   const { running, leader } = model.groups[0]!,
     newest = appliedCommands(model, state).at(-1);
   return running.filter((seat) => {
