@@ -23,6 +23,10 @@ func TestJourneyOfAStudent(t *testing.T) {
 	tb := followTourToLessons(t, b.open(staticFiles(t)))
 	followLessonToLab(t, tb)
 	solveFirstGap(t, tb)
+	tooEarly := tb.runInTabs()
+	waitText(t, tooEarly, "body", "Gap 2 is unsolved", loadTimeout)
+	tooEarly.close()
+	tb.front()
 
 	tb.clickText(".file-menu button", "File")
 	tb.clickText("[role=menuitem]", "the course's empty skeleton")

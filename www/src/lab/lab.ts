@@ -187,7 +187,8 @@ async function runInTabs({ files, builds, gaps }: Model, workspace: Workspace): 
       );
     const program = await builds.ofOpenFolder();
     if (!program) return;
-    await sendProgram(joinPrograms(await fetchBytes("base"), program).buffer, room, seats);
+    const unsolvedGap = gaps.next(gaps.stepsIn(""))?.number;
+    await sendProgram(joinPrograms(await fetchBytes("base"), program).buffer, { room, seats, unsolvedGap });
     noteLab({ inTabs: true });
     if (!opened)
       workspace.say(`${subject} now runs in the tabs of your room, starting with an empty log.${warning}`, true);

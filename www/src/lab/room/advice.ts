@@ -24,6 +24,9 @@ interface Action {
   run: () => void;
 }
 
+/** The gaps up to this one let a Raft elect a leader, commit, and bring a server up to date. */
+const lastGapOfTour = 5;
+
 export function advise(model: RoomModel): Advice {
   const { state } = model;
   if (!state) return model.status;
@@ -50,7 +53,14 @@ export function advise(model: RoomModel): Advice {
     disk,
     ...(fault ? { fault: text, election: lead } : { election: text }),
   });
-  return { details, ...advice, text: sentences(...ordered, remarks), ...(isAlarming && { tone: "warning" }) };
+  const all = sentences(...ordered, remarks, gapText(model));
+  return { details, ...advice, text: all, ...(isAlarming && { tone: "warning" }) };
+}
+
+/** Names a gap that can stall the room, or returns "". */
+function gapText({ unsolvedGap = Infinity, tour }: RoomModel): string {
+  if (unsolvedGap > lastGapOfTour || tour.stage === stages.caughtUp) return "";
+  return `Gap ${unsolvedGap} is unsolved, so your Raft can get stuck here: this room needs gaps 1 to ${lastGapOfTour}.`;
 }
 
 /** Advice whose sentence about the leader is separate, because it may be newer than `text`. `remarks` come last. */
@@ -258,7 +268,7 @@ function unreachableReason({ parts, seats }: RoomModel, { beyond, signaling }: R
 
 function withoutFault(model: RoomModel, state: RoomState): Situation {
   const next: Situation = model.sharding ? nextWithShards(model, model.sharding) : nextStep(model, state);
-  if (!model.unstable || model.slowSavers.length > 0) return next;
+  if (!model.unstable || model.slowSavers.length > 0 || gapText(model)) return next;
   const remarks =
     "Terms keep rising because heartbeats arrive after the election timeout. " +
     "Either this computer is overloaded, or the Raft sends too few heartbeats.";

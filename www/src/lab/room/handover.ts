@@ -17,6 +17,8 @@ export interface Packed {
   own: boolean;
   /** The number of servers that the program is meant for. Older versions did not store it. */
   seats?: number;
+  /** The number of the first gap that is unsolved in the program's Raft, if it has one. */
+  unsolvedGap?: number | undefined;
 }
 
 /** A broadcast from the editor. If sent is true, a new program has been stored for the room. Otherwise the editor is
@@ -87,17 +89,19 @@ async function isOpen(room: string): Promise<boolean> {
 }
 
 /** Sends the editor's program to a room. */
-export async function sendProgram(program: ArrayBuffer, room: string, seats: number): Promise<void> {
+export async function sendProgram(
+  program: ArrayBuffer,
+  about: Pick<Packed, "room" | "seats" | "unsolvedGap">,
+): Promise<void> {
   const [last] = await storedPrograms();
   await storeProgram({
     number: Math.max(Date.now(), (last?.number ?? 0) + 1),
     bytes: await deflate(program),
-    room,
     own: true,
-    seats,
+    ...about,
   });
   const channel = openChannel();
-  channel.postMessage({ room, sent: true } satisfies EditorMessage);
+  channel.postMessage({ room: about.room, sent: true } satisfies EditorMessage);
   channel.close();
 }
 

@@ -119,6 +119,15 @@ test("rising terms are explained, with and without a fault", () => {
   assert.deepEqual(unstable, [false, false, false, true]);
 });
 
+test("an unsolved gap that the tour needs is named, in place of a guess about heartbeats", () => {
+  const { model, update } = setUp([seat(1, false), seat(1, false), seat(1, false)]);
+  for (const term of [2, 3, 4, 5]) update({ seats: [seat(term, false), seat(term, false), seat(term, false)] });
+  model.unsolvedGap = 5;
+  assert.match(advise(model).text, /no leader yet\. Gap 5 is unsolved, .* needs gaps 1 to 5\.$/);
+  model.unsolvedGap = 6;
+  assert.match(advise(model).text, /no leader yet\. Terms keep rising/);
+});
+
 /** Returns the seats of two groups of three. `running` lists the running servers, and `second` the shards of group
  * 2. */
 function sharded(running: number[], second: number[], next?: Configuration): Seat[] {

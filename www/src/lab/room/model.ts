@@ -73,6 +73,8 @@ export class RoomModel {
   started: StartedCommand | undefined;
   /** The last report of each server, also of one that has stopped since. */
   lastKnown: (Raft | undefined)[] = [];
+  /** The first unsolved gap of the room's Raft. Only the tabs of its author's browser know it. */
+  unsolvedGap: number | undefined;
   events = new RoomEvents();
   tour = new Tour();
   readonly changed = new Emitter();

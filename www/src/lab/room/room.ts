@@ -146,8 +146,9 @@ function handle(message: FromProgram): void {
       if (first && hosts) model.seats.forEach(({ up }, seat) => up || startExtra(seat));
       // The program is stored in case this tab is reloaded when no other tab can supply the program.
       void storedPrograms().then((stored) => {
-        if (!stored.some((other) => other.number === number))
-          return storeProgram({ number, bytes: packed, room: roomId(), own: false });
+        const known = stored.find((other) => other.number === number);
+        model.unsolvedGap = known?.unsolvedGap;
+        if (!known) return storeProgram({ number, bytes: packed, room: roomId(), own: false });
       });
       break;
     }
