@@ -194,4 +194,11 @@ func TestEditorUnderstandsGo(t *testing.T) {
 		const outlines = await (await fetch(document.querySelector("meta[name=lab-outlines]").content)).json();
 		return !/textbook|kvraft|harness/.test(Object.keys(outlines).join());
 	})()`)
+
+	// A run closes the list, which would cover its results.
+	tb.edit(method + "rf.votedFor = ‸\n}")
+	tb.press("nobody")
+	tb.waitInEditor(completionList, "nobody")
+	tb.pressCtrlEnter()
+	waitTrue(t, tb, "no list of completions", loadTimeout, fmt.Sprintf("!%s.querySelector(%q)", editorRoot, completionList))
 }

@@ -99,6 +99,7 @@ export function drawPage(
   main.prepend(h("h1", { class: "offscreen" }, "Write your Raft")); // not in the header, which is hidden in debug mode
   followDebugMode(main, editor, model);
   foldFileTabs(editor, model);
+  model.runs.started.on(() => editor.closeCompletion()); // its documentation would cover the results
   bench.addEventListener("copylink", (event) => void workspace.copyLink((event as CustomEvent<string>).detail));
   bench.addEventListener("runintabs", runInTabs);
   bench.addEventListener("addservice", () => {

@@ -99,6 +99,10 @@ export class CodeEditor extends HTMLElement implements Commands {
     return [...this.#states].map(([name, { state, text }]) => ({ name, text, editor: state.toJSON(fields) }));
   }
 
+  closeCompletion(): void {
+    cm.closeCompletion(this.#view);
+  }
+
   /** Opens the search in all files, for the selected text or else for the name at the cursor. */
   search(): void {
     const { state } = this.#view,
