@@ -122,30 +122,32 @@ type storeFunc func()
 func (f storeFunc) Save(_, _ []byte) { f() }
 
 func TestOnlyChangedBytesAreWritten(t *testing.T) {
-	var s saved
-	writes := 0
-	must.Succeed(t, s.load(storeFunc(func() { writes++ }), []byte("a"), nil))
-	for i, c := range []struct {
-		state, snapshot string
-		writes          int
-	}{
-		{"a", "", 1}, // the previous incarnation may have written these bytes without flushing them
-		{"a", "", 1},
-		{"b", "", 2},
-		{"a", "", 3},
-		{"a", "b", 4},
-		{"a", "b", 4},
-		{"ab", "", 5},
-		{"", "", 6},
-		{"", "", 6},
-	} {
-		state := []byte(c.state)
-		s.Save(state, []byte(c.snapshot))
-		clear(state) // the caller may reuse its buffer
-		if saves, _, _ := s.stats(); writes != c.writes || saves != i+1 {
-			t.Fatalf("after save %d of %+v, there are %d writes and %d saves", i+1, c, writes, saves)
+	synctest.Test(t, func(t *testing.T) {
+		var s saved
+		writes := 0
+		must.Succeed(t, s.load(storeFunc(func() { writes++ }), []byte("a"), nil))
+		for i, c := range []struct {
+			state, snapshot string
+			writes          int
+		}{
+			{"a", "", 1}, // the previous incarnation may have written these bytes without flushing them
+			{"a", "", 1},
+			{"b", "", 2},
+			{"a", "", 3},
+			{"a", "b", 4},
+			{"a", "b", 4},
+			{"ab", "", 5},
+			{"", "", 6},
+			{"", "", 6},
+		} {
+			state := []byte(c.state)
+			s.Save(state, []byte(c.snapshot))
+			clear(state) // the caller may reuse its buffer
+			if saves, _, _ := s.stats(); writes != c.writes || saves != i+1 {
+				t.Fatalf("after save %d of %+v, there are %d writes and %d saves", i+1, c, writes, saves)
+			}
 		}
-	}
+	})
 }
 
 func TestSaveWaitsForAnEqualSaveThatIsUnderWay(t *testing.T) {
@@ -177,23 +179,25 @@ func TestSaveWaitsForAnEqualSaveThatIsUnderWay(t *testing.T) {
 
 // After a failed save, the disk may have either the old or the new state.
 func TestSaveAfterAFailedOneIsWritten(t *testing.T) {
-	for _, state := range []string{"old", "new"} {
-		var s saved
-		writes := 0
-		must.Succeed(t, s.load(storeFunc(func() {
-			writes++
-			if writes == 2 {
-				panic("the disk is full")
+	synctest.Test(t, func(t *testing.T) {
+		for _, state := range []string{"old", "new"} {
+			var s saved
+			writes := 0
+			must.Succeed(t, s.load(storeFunc(func() {
+				writes++
+				if writes == 2 {
+					panic("the disk is full")
+				}
+			}), nil, nil))
+			s.Save([]byte("old"), nil)
+			func() {
+				defer func() { _ = recover() }()
+				s.Save([]byte("new"), nil)
+			}()
+			s.Save([]byte(state), nil)
+			if writes != 3 {
+				t.Errorf("the %s state is not written", state)
 			}
-		}), nil, nil))
-		s.Save([]byte("old"), nil)
-		func() {
-			defer func() { _ = recover() }()
-			s.Save([]byte("new"), nil)
-		}()
-		s.Save([]byte(state), nil)
-		if writes != 3 {
-			t.Errorf("the %s state is not written", state)
 		}
-	}
+	})
 }
