@@ -21,7 +21,8 @@ func testDisk(t *testing.T) (open func() *disk.Disk) {
 	if js.Global().Get("indexedDB").IsUndefined() {
 		t.Skip("this test runs in a browser only")
 	}
-	js.Global().Call("eval", "globalThis.tabraftRuns = { isLive: async () => false }") // as a server's Worker provides it
+	// A server's Worker provides this object.
+	js.Global().Call("eval", "globalThis.tabraftRuns = { isLive: async () => false }")
 	name := fmt.Sprintf("test %s %x", t.Name(), rand.Uint64())
 	t.Cleanup(func() { js.Global().Get("indexedDB").Call("deleteDatabase", name) })
 	return func() *disk.Disk {

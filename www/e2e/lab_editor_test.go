@@ -200,5 +200,6 @@ func TestEditorUnderstandsGo(t *testing.T) {
 	tb.press("nobody")
 	tb.waitInEditor(completionList, "nobody")
 	tb.pressCtrlEnter()
-	waitTrue(t, tb, "no list of completions", loadTimeout, fmt.Sprintf("!%s.querySelector(%q)", editorRoot, completionList))
+	waitTrue(t, tb, "no list of completions", loadTimeout,
+		fmt.Sprintf("!%s.querySelector(%q)", editorRoot, completionList))
 }

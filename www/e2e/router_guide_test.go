@@ -73,7 +73,8 @@ func walkThroughLists(t *testing.T, page string, signaling *server) {
 	waitText(t, w.tab, "main", "You need an invitation", loadTimeout)
 	// The first key is kept even if the user signs in before the page has joined.
 	w.navigate(page + w.invitation(w.lists[0])[1:])
-	waitTrue(t, w.tab, "the key", loadTimeout, "Object.keys(localStorage).some((key) => key.startsWith('tabraft/key/'))")
+	waitTrue(t, w.tab, "the key", loadTimeout,
+		"Object.keys(localStorage).some((key) => key.startsWith('tabraft/key/'))")
 	w.current = w.lists[0].Name
 	w.signIn()
 

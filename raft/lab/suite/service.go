@@ -35,7 +35,8 @@ func (l *lab) receive(s *server, lf *incarnation, applyCh chan raftapi.ApplyMsg)
 func (l *lab) handleApply(s *server, lf *incarnation, m raftapi.ApplyMsg) {
 	switch {
 	case m.SnapshotValid && m.CommandValid && l.snapshots: // the course's other tests take it for a command
-		l.fail(rules.BadState, fmt.Sprintf("server %d applied a message with both CommandValid and SnapshotValid set", s.id))
+		l.fail(rules.BadState,
+			fmt.Sprintf("server %d applied a message with both CommandValid and SnapshotValid set", s.id))
 	case m.SnapshotValid && !m.CommandValid:
 		l.applySnapshot(s, lf, m)
 	case m.CommandValid && m.CommandIndex == 0 && !l.observer.WasStarted(m.Command):

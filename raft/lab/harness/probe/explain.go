@@ -42,7 +42,8 @@ var kinds = []struct {
 	{`(?i)didn.t recover|wrong num |isn.t a member|member after leave`, causes.WrongConfig},
 	{`(?i)(join|leave)(groups|balance)? failed|Static wrong`, causes.WrongConfig},
 	{`groups, got|missing group|invalid group|wrong servers for gid|on gid \d+ actually`, causes.WrongConfig},
-	{`larger than min|non-minimal transfer|Move should increase|(Num|Shards|Groups\)?) (is )?wrong`, causes.WrongConfig},
+	{`larger than min|non-minimal transfer|Move should increase`, causes.WrongConfig},
+	{`(Num|Shards|Groups\)?) (is )?wrong`, causes.WrongConfig},
 	{`use too much space|state are too big`, causes.StaysLarge},
 }
 

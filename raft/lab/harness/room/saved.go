@@ -16,8 +16,8 @@ import (
 type saved struct {
 	store tester.Store
 
-	// saving is a lock that is held while the underlying Store saves. It is a channel, because virtual time stands still
-	// while a goroutine waits for a mutex.
+	// saving is a lock that is held while the underlying Store saves. It is a channel, because virtual time stands
+	// still while a goroutine waits for a mutex.
 	saving          chan struct{}
 	state, snapshot []byte
 	configs         []byte

@@ -71,7 +71,8 @@ func (k *leaderChecker) onRequestVote(c *call, s *server) bool {
 			k.violation(TermWentBack, assumeVotes, s.id, "asked for votes in term %d; "+
 				"it had seen term %d by %s, and received a delayed reply with term %d at %s",
 				c.term, s.term, seconds(s.termSince), r.term, seconds(r.at))
-		} else if v, voted := s.votes[s.term]; voted && 0 < v.replyTerm && v.replyTerm < s.term && s.statedTerm <= c.term {
+		} else if v, voted := s.votes[s.term]; voted && 0 < v.replyTerm && v.replyTerm < s.term &&
+			s.statedTerm <= c.term {
 			k.violation(TermNotAdopted, assumeVotes, s.id,
 				"asked for votes in term %d; it had voted for server %d in term %d at %s, but replied with term %d",
 				c.term, v.candidate, s.term, seconds(v.at), v.replyTerm)

@@ -61,7 +61,8 @@ func (p *Program) ScanDelays(
 		}
 		if fails {
 			f.Delayed = &site.Code
-			f.Delays = fmt.Sprintf("the test fails %s when a goroutine is %d ms late at %v; it passes %[1]s without delays.",
+			f.Delays = fmt.Sprintf(
+				"the test fails %s when a goroutine is %d ms late at %v; it passes %[1]s without delays.",
 				all, suite.SiteDelay.Milliseconds(), site)
 			return
 		}

@@ -102,7 +102,8 @@ func TestScanNamesOnlyALineWhoseDelayFailsTheTest(t *testing.T) {
 		code   string // the function of the named line
 		texts  []string
 	}{
-		{"Waits", unlimited, "(*KVServer).wait", []string{"fails 6 of 6 runs when a goroutine is 10 ms late at server.go:",
+		{"Waits", unlimited, "(*KVServer).wait", []string{
+			"fails 6 of 6 runs when a goroutine is 10 ms late at server.go:",
 			", called from server.go:", " in (*KVServer).execute; it " + passes, "in (*KVServer).wait\n"}},
 		{"Starts", unlimited, "starts.func1", []string{"late at races.go:14,"}},
 		{"Wakes", unlimited, "wakes.func1", []string{"late at races.go:24,"}},

@@ -98,8 +98,8 @@ func TestApplyingUnderTheLockIsNamedWithoutARecording(t *testing.T) {
 	files := course(t, "applies-under-lock").Replace(t, "receive(", "applierSnap(",
 		"for m := range applyCh {\n", "for m := range applyCh {\nc.rafts[i].Snapshot(m.CommandIndex, []byte{1})\n")
 	files["src/raft/config.go"] += snapshotChecks
-	files["src/raft/snapshot_test.go"] = strings.Replace(snapshotTests, "\t\ttime.Sleep(10 * time.Millisecond)\n", "", 1) +
-		"func TestHangs(t *testing.T) { lag(t).agree(7) }"
+	withoutPauses := strings.Replace(snapshotTests, "\t\ttime.Sleep(10 * time.Millisecond)\n", "", 1)
+	files["src/raft/snapshot_test.go"] = withoutPauses + "func TestHangs(t *testing.T) { lag(t).agree(7) }"
 	want(t, build(t, files, "raft")("Hangs"), suite.Failed, "waits to send on a channel", "[apply-under-lock]")
 }
 
