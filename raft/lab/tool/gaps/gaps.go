@@ -9,6 +9,7 @@
 package gaps
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -25,6 +26,8 @@ type Gap struct {
 	Title string
 	// File contains the gap. Text is the reference code, and Guess the code that the student finds in its place.
 	File, Text, Guess string
+	// Answer is the solution that the page shows. It is needed only if Text has another form than the Task asks for.
+	Answer string
 	// Rule states the task in one sentence, above the editor. Code that follows it literally passes the gap's cases.
 	Rule string
 	// Task gives the names and details needed to write the code. It becomes the gap's comment.
@@ -48,6 +51,10 @@ func All() []Gap {
 		(rf.votedFor == nobody || rf.votedFor == args.CandidateId) &&
 `,
 			Guess: `	grant := false
+	if grant &&
+`,
+			Answer: `	grant := args.Term == rf.currentTerm &&
+		(rf.votedFor == nobody || rf.votedFor == args.CandidateId)
 	if grant &&
 `,
 			Rule: "Grant your vote if the request is from your current term, and you have either not voted in this " +
@@ -227,7 +234,8 @@ func Helps() []Help {
 		if c, err := suite.Find(test); err == nil {
 			test = c.Name
 		}
-		all = append(all, Help{Table: tables[i], Rule: g.Rule, Hint: g.Hint, Answer: g.Text, Test: test})
+		answer := cmp.Or(g.Answer, g.Text)
+		all = append(all, Help{Table: tables[i], Rule: g.Rule, Hint: g.Hint, Answer: answer, Test: test})
 	}
 	return all
 }

@@ -53,6 +53,9 @@ var programs = sync.OnceValues(func() (map[string]string, error) {
 			rafts = append(rafts, mutants.Mutant{Name: a.name, Patches: []mutants.Patch{patch}})
 		}
 	}
+	first := All()[0]
+	shown := mutants.Patch{File: first.File, Old: first.Text, New: Helps()[0].Answer}
+	rafts = append(rafts, mutants.Mutant{Name: "shown-solution", Patches: []mutants.Patch{shown}})
 	var err error
 	if folder, err = os.MkdirTemp("", "tabraft-gaps-"); err != nil {
 		return nil, err
@@ -90,6 +93,16 @@ func runServices(t *testing.T, all []kvmutants.Service) func(name, in string, fi
 }
 
 func only(test string) string { return "^Test" + test + "$" }
+
+// The task says to replace false in "grant := false", so the solution must keep that form.
+func TestSolutionOfTheFirstGapFitsItsTask(t *testing.T) {
+	tier.Lab(t)
+	before, after, _ := strings.Cut(All()[0].Guess, "false")
+	if answer := Helps()[0].Answer; !strings.HasPrefix(answer, before) || !strings.HasSuffix(answer, after) {
+		t.Errorf("the solution does more than replace false:\n%s", answer)
+	}
+	passes(t, "shown-solution", "2A", *seeds)
+}
 
 // Before a gap is filled, its test fails and names its rule. After it is filled, the test passes.
 // This must hold if the gaps are filled in order.
