@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"tabraft/raft/input"
+	"tabraft/raft/lab/tool/submission"
 )
 
 // clues.go: notices a student's work in files that are not Go files, so that such a submission does not get 0 points.
@@ -16,6 +17,7 @@ import (
 // clues records signs that the student's work is in files other than Go files.
 type clues struct {
 	misnamed      []string // files that contain a Raft or a part of one, and archives without an extension
+	renamed       []string // files that the lab's page has saved, and that have lost their extension
 	patches       []string // the output of diff
 	opaque        []string // files that are too large to read or are not text, apart from documents
 	hasLink       bool     // some text file contains a URL
@@ -42,6 +44,9 @@ func (c *clues) classify(name string, content []byte) (isSubstitute bool) {
 	case strings.Contains("/"+name, copiedLabPath), slices.Contains(documents, ext):
 	case ext == ".patch", ext == ".diff", goDiff.MatchString(text):
 		c.patches = append(c.patches, name)
+	case submission.IsSaved(content):
+		c.renamed = append(c.renamed, name)
+		return true
 	case looksLikeRaft([]byte(text)), ext == "" && bytes.HasPrefix(content, []byte(zipMagic)):
 		c.misnamed = append(c.misnamed, name)
 		return true

@@ -245,7 +245,7 @@ func (c *contents) addFile(t *tree, name string, size int64, open func() (io.Rea
 	switch {
 	case err != nil:
 		return err
-	case isGo:
+	case isGo && !submission.IsSaved(text):
 		t.files[name] = &fstest.MapFile{Data: text}
 	case wanted:
 		t.small[name], budget.left = &fstest.MapFile{Data: text}, budget.left-size-1024

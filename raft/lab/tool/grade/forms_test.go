@@ -4,6 +4,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -75,6 +76,10 @@ func TestWorkInAnotherFormOrLayoutGetsNoZero(t *testing.T) {
 	for name, text := range only(withE, "kvraft/") {
 		flat[strings.TrimPrefix(name, "kvraft/")] = text
 	}
+	saved := ""
+	for _, name := range slices.Sorted(maps.Keys(withE)) {
+		saved += "-- " + name + " --\n" + withE[name]
+	}
 	checkout := sample.Checkout(t, root, "")
 	for name, c := range map[string]struct {
 		service course.Kind
@@ -107,6 +112,10 @@ func TestWorkInAnotherFormOrLayoutGetsNoZero(t *testing.T) {
 		"a copy of a file in part E, graded as Raft": {
 			"", together(withE, files{"kvraft/server-1.go": withE["kvraft/server.go"] + "\n"}), "graded: .",
 		},
+		"a saved file from Notepad":     {course.KVRaft, sample.Files{"myraft.txtar.txt": saved}, "graded: "},
+		"a saved file, renamed to text": {course.KVRaft, sample.Files{"myraft.txt": saved}, "the extension .txtar"},
+		"a saved file, renamed to Go":   {course.KVRaft, sample.Files{"raft.go": saved}, "the extension .txtar"},
+		"that file, graded as Raft":     {"", sample.Files{"raft.go": saved}, "the extension .txtar"},
 
 		// The work is really missing.
 		"the Raft, graded as part E":     {course.KVRaft, raft, "0 points: there is no package"},

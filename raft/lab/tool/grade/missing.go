@@ -56,6 +56,9 @@ func (ch *chooser) explainUnread() (s Selection) {
 	case len(ch.patches) > 0:
 		s.Problem = fmt.Sprintf("%s is a patch, not the code itself", ch.patches[0])
 		s.setFix("replace it with the files that result from applying it")
+	case len(ch.renamed) > 0:
+		s.Problem = fmt.Sprintf("%s is an archive in the form that the lab's page saves", ch.renamed[0])
+		s.setFix("give it the extension .txtar")
 	case len(ch.misnamed) > 0:
 		s.Problem = fmt.Sprintf("%s seems to hold the code, but is neither a Go file nor an archive", ch.misnamed[0])
 		s.setFix("save its code as raft.go, or give an archive its extension")

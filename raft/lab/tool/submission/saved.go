@@ -12,6 +12,7 @@ import (
 	"io"
 	"maps"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -54,6 +55,14 @@ func readText(text string) ([]txtar.File, error) {
 		}
 	}
 	return readSaved(text)
+}
+
+var goFileMarker = regexp.MustCompile(`(?m)^-- .+\.go --\s*$`)
+
+// IsSaved reports whether a file has the form that the lab's page saves, whatever its name is.
+func IsSaved(content []byte) bool {
+	text, _ := input.Text(content)
+	return !beginsGoFile("raft.go", text) && goFileMarker.MatchString(text)
 }
 
 // withoutFences returns the content of a Markdown code block, as pasted from a chat. A text without one is returned

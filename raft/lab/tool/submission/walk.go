@@ -255,6 +255,7 @@ func IsClutter(name string) bool {
 var archives = []string{
 	".tar.gz", ".tar.xz", ".tar.bz2", ".tar.zst", ".tgz", ".tar", ".gz", ".zip", ".txtar", ".rar", ".7z", ".bundle",
 	".bz2", ".tbz2", ".xz", ".zst",
+	".txtar.txt", // as Notepad saves it
 }
 
 // IsArchive reports whether a file is named like an archive.
