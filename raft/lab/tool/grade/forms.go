@@ -85,7 +85,8 @@ func (p *Points) lacksPackage(service *staged, s *Selection) bool {
 	default:
 		return false
 	}
-	s.setFix("add the Raft and the other packages that the service imports, each in its own folder")
+	s.setFix("add the Raft and the other packages that the service imports, each in its own folder, " +
+		"and go.mod if the work has one")
 	return true
 }
 

@@ -76,6 +76,10 @@ func TestWorkInAnotherFormOrLayoutGetsNoZero(t *testing.T) {
 	for name, text := range only(withE, "kvraft/") {
 		flat[strings.TrimPrefix(name, "kvraft/")] = text
 	}
+	withoutGoMod := sample.Files{}
+	for name, text := range withE {
+		withoutGoMod[name] = strings.ReplaceAll(text, `"myraft"`, `"homework"`)
+	}
 	saved := ""
 	for _, name := range slices.Sorted(maps.Keys(withE)) {
 		saved += "-- " + name + " --\n" + withE[name]
@@ -104,6 +108,7 @@ func TestWorkInAnotherFormOrLayoutGetsNoZero(t *testing.T) {
 		},
 		"shards of the other form": {course.ShardKV, withF, "-example shardkv1 writes"},
 		"a service alone":          {course.KVRaft, only(withE, "kvraft/"), "no grade: it imports myraft"},
+		"a module without go.mod":  {course.KVRaft, withoutGoMod, "and go.mod if"},
 		"all files in one folder":  {course.KVRaft, flat, "no grade: the files of a Raft and of a service"},
 		"the same, graded as Raft": {"", flat, "no grade: the files of a Raft and of a service"},
 		"two folders of a checkout": {
