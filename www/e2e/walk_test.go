@@ -132,6 +132,14 @@ func TestWalkThroughTheLab(t *testing.T) {
 	tb.labPress(".from-link:not([hidden])", "Dismiss")
 	waitTrue(t, tb, "the notice to go", spreadTimeout, `document.querySelector(".from-link").hidden`)
 	tb.waitVersion("before a link was opened")
+
+	// A feedback link brings back the code that was graded, and one click returns to the later work.
+	tb.writeFiles("", map[string]string{"later.go": "package raft\n"})
+	tb.leaveBy(`location.assign(sessionStorage.link)`)
+	waitTrue(t, tb, "the link's code", loadTimeout, `window.lab?.save().includes("later.go") === false`)
+	tb.labPress(".from-link:not([hidden])", "Undo")
+	waitTrue(t, tb, "the later work", loadTimeout,
+		`lab.save().includes("later.go") && document.querySelector(".from-link").hidden`)
 }
 
 // A lesson's title, goals and picture follow from the open lesson, and a session is saved under its own lesson.

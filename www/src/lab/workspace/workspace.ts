@@ -30,6 +30,8 @@ const retryAfter = 5000;
 const noticeDuration = 8000;
 /** The sessionStorage key that is set until the student dismisses the notice about a link. */
 const linkNoticeKey = "tabraft/link-notice";
+/** Names the earlier version that a link has replaced. */
+const beforeLink = "before a link was opened";
 const previousWork = "Your previous work is under File, Earlier versions.";
 export const fileName = "myraft.txtar";
 
@@ -77,6 +79,8 @@ export class Workspace {
     "p",
     { class: "notice-line from-link", role: "status", hidden: !rememberedInTab()[linkNoticeKey] },
     `This code came from a link. ${previousWork} `,
+    button("Undo", () => void this.#undoLink()),
+    " ",
     button("Dismiss", () => this.#showLinkNotice(false)),
   );
 
@@ -245,9 +249,15 @@ export class Workspace {
   }
 
   async openLink(files: readonly SourceFile[]): Promise<void> {
-    if (!(await this.replaceRaft(files, "before a link was opened", "This code came from a link."))) return;
+    if (!(await this.replaceRaft(files, beforeLink, "This code came from a link."))) return;
     this.#sayKept("", this.#servicesBesides(files));
     this.#showLinkNotice(true);
+  }
+
+  async #undoLink(): Promise<void> {
+    const version = this.versions.find(({ why }) => why === beforeLink);
+    if (version) await this.restore(version);
+    else this.say("That version is no longer among File, Earlier versions.");
   }
 
   #showLinkNotice(shown: boolean): void {
