@@ -4,7 +4,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -80,10 +79,7 @@ func TestWorkInAnotherFormOrLayoutGetsNoZero(t *testing.T) {
 	for name, text := range withE {
 		withoutGoMod[name] = strings.ReplaceAll(text, `"myraft"`, `"homework"`)
 	}
-	saved := ""
-	for _, name := range slices.Sorted(maps.Keys(withE)) {
-		saved += "-- " + name + " --\n" + withE[name]
-	}
+	saved := submission.Save(withE)
 	checkout := sample.Checkout(t, root, "")
 	for name, c := range map[string]struct {
 		service course.Kind
