@@ -27,6 +27,29 @@ type Site struct {
 	Caller rules.Code `json:"caller,omitzero"`
 }
 
+// newSite returns the Site of the student's calls, of which the innermost is the first. If a service has called its
+// Raft, the caller is the service's line, however many of the Raft's helpers are in between.
+func newSite(calls []rules.Code) Site {
+	calls = append(calls, rules.Code{}, rules.Code{})
+	inService := slices.IndexFunc(calls, isInService)
+	return Site{Code: calls[0], Caller: calls[max(1, inService)]}
+}
+
+func isInService(c rules.Code) bool {
+	return c.File != "" && !rules.IsInRaft(path.Base(path.Dir(c.File))+".")
+}
+
+// Layer is 0 for a line of a service, 1 for a line of the Raft that the service has called, and otherwise 2.
+func (s Site) Layer() int {
+	switch {
+	case isInService(s.Code):
+		return 0
+	case isInService(s.Caller):
+		return 1
+	}
+	return 2
+}
+
 func (s Site) String() string {
 	text := fmt.Sprintf("%s:%d", path.Base(s.Code.File), s.Code.Line)
 	if s.Caller.Line > 0 {
@@ -78,8 +101,7 @@ func (e *Experiment) delays(pc uintptr, function string) bool {
 	n := copy(stack[:], callers[max(0, slices.Index(callers, pc)):])
 	site, known := sites.Load(stack)
 	if !known {
-		frames := append(rules.StudentCalls(slices.Clone(stack[:n])), rules.Code{}, rules.Code{})
-		site = Site{Code: frames[0], Caller: frames[1]}
+		site = newSite(rules.StudentCalls(slices.Clone(stack[:n])))
 		sites.Store(stack, site)
 	}
 	return site == e.Site && e.Site != Site{}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path"
 	"slices"
 	"time"
 
@@ -56,7 +55,7 @@ func (p *Program) ScanDelays(
 		progress(i, len(sites))
 		fails, err := s.alwaysFails(ctx, site)
 		if err != nil {
-			f.Delays = fmt.Sprintf("%s, and the search for a line was stopped after %d of %d.", noLine, i, len(sites))
+			f.Delays = fmt.Sprintf("%s, and the search was stopped after %d of %d lines.", noLine, i, len(sites))
 			return
 		}
 		if fails {
@@ -80,15 +79,9 @@ func (s *scan) withoutDelays(ctx context.Context) (sites []suite.Site, passes bo
 		}
 		sites = append(sites, e.sites...)
 	}
-	layer := func(s suite.Site) int {
-		if rules.IsInRaft(path.Base(path.Dir(s.Code.File)) + ".") {
-			return 1
-		}
-		return 0
-	}
 	byLine := func(a, b rules.Code) int { return cmp.Or(cmp.Compare(a.File, b.File), a.Line-b.Line) }
 	slices.SortFunc(sites, func(a, b suite.Site) int {
-		return cmp.Or(layer(a)-layer(b), byLine(a.Code, b.Code), byLine(a.Caller, b.Caller))
+		return cmp.Or(a.Layer()-b.Layer(), byLine(a.Code, b.Code), byLine(a.Caller, b.Caller))
 	})
 	return slices.Compact(sites), true, nil
 }

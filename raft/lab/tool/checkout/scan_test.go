@@ -41,6 +41,8 @@ func wakes() bool {
 }
 
 func locks() bool { return inTime(func() { new(sync.Mutex).Lock() }) }
+
+func (kv *KVServer) asks() bool { return inTime(func() { kv.rf.GetState() }) }
 `
 
 const raceTests = `package kvraft
@@ -60,6 +62,11 @@ func TestStarts(t *testing.T) { always(t, starts) }
 func TestWakes(t *testing.T) { always(t, wakes) }
 func TestNeedsTwoLines(t *testing.T) { always(t, func() bool { return starts() || locks() }) }
 func TestIsWrong(t *testing.T) { always(t, func() bool { wakes(); return false }) }
+
+func TestAsks(t *testing.T) {
+	ends := []*labrpc.ClientEnd{labrpc.MakeNetwork().MakeEnd("0")}
+	always(t, StartKVServer(ends, 0, &raft.Persister{}, -1).asks)
+}
 
 func TestWaits(t *testing.T) {
 	net := labrpc.MakeNetwork()
@@ -88,7 +95,9 @@ func TestWaits(t *testing.T) {
 func TestScanNamesOnlyALineWhoseDelayFailsTheTest(t *testing.T) {
 	tier.Lab(t)
 	files := course(t, "").Replace(t, "\tkv.wait(op.Id, result)\n", "", "\tfor leads {",
-		"\tkv.wait(op.Id, result)\n\tfor began := time.Now(); leads && time.Since(began) < time.Second; {")
+		"\tkv.wait(op.Id, result)\n\tfor began := time.Now(); leads && time.Since(began) < time.Second; {",
+		"GetState() (int, bool) {\n\trf.mu.Lock()", "GetState() (int, bool) {\n\trf.lock()")
+	files["src/raft/lock.go"] = "package raft\n\nfunc (rf *Raft) lock() { rf.mu.Lock() }\n"
 	files["src/kvraft/races.go"], files["src/kvraft/course_test.go"] = races, raceTests
 	p, err := open(t, files, "kvraft")
 	must.Succeed(t, err)
@@ -107,6 +116,7 @@ func TestScanNamesOnlyALineWhoseDelayFailsTheTest(t *testing.T) {
 			", called from server.go:", " in (*KVServer).execute; it " + passes, "in (*KVServer).wait\n"}},
 		{"Starts", unlimited, "starts.func1", []string{"late at races.go:14,"}},
 		{"Wakes", unlimited, "wakes.func1", []string{"late at races.go:24,"}},
+		{"Asks", unlimited, "(*Raft).lock", []string{"late at lock.go:3, called from races.go:30 "}},
 		{"NeedsTwoLines", unlimited, "", []string{suite.DelaysNote, passes + ", but no single line"}},
 		{"IsWrong", unlimited, "", []string{suite.DelaysNote, "also fails without delays"}},
 		{"Starts", time.Nanosecond, "", []string{suite.DelaysNote + ".\n"}},
