@@ -24,7 +24,7 @@ func TestJourneyOfAStudent(t *testing.T) {
 	followLessonToLab(t, tb)
 	solveFirstGap(t, tb)
 	tooEarly := tb.runInTabs()
-	waitText(t, tooEarly, "body", "Gap 2 is unsolved", loadTimeout)
+	waitText(t, tooEarly, "body", "Gap 3 is unsolved", loadTimeout)
 	tooEarly.close()
 	tb.front()
 
