@@ -46,7 +46,8 @@ var persistMutants = []Mutant{
 	{Name: "log-not-restored", Belief: "A restarted server only needs its term and vote; the leader resends the log.",
 		Patches: []Patch{{"persist.go", "rf.snapshotIndex, rf.log, rf.snapshot = snapshotIndex, log, snapshot",
 			"rf.snapshotIndex, rf.snapshot = snapshotIndex, snapshot"}},
-		Test: "Persist22C", Rule: rules.LogNotSaved},
+		// Once a server has a snapshot, the lab says only that its log went back.
+		Test: "Persist22C", Rule: rules.LogNotSaved, Also: []rules.Rule{rules.LogWentBack}},
 	{Name: "vote-saved-after-reply", Belief: "The vote can be persisted after the reply.",
 		Patches: []Patch{{"election.go", saveVote, `	if changed {
 		go func() {
