@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -64,10 +65,25 @@ func parseFlags(flags *flag.FlagSet, args []string, folder *string, stdout, stde
 		fmt.Fprintf(stderr, "tabraft %s: %v; tabraft help %[1]s lists the flags\n", flags.Name(), err)
 		return exitUsage, false
 	}
+	flags.VisitAll(expandTilde)
 	if folder != nil {
 		*folder = others[0]
 	}
 	return exitOK, true
+}
+
+// expandTilde replaces the ~ at the beginning of a flag's path by the home folder, which a shell does not do in
+// -data=~/log. A path that exists as it is written stays, because it may hold a server's log.
+func expandTilde(f *flag.Flag) {
+	kind, _ := flag.UnquoteUsage(f)
+	rest, hasTilde := strings.CutPrefix(filepath.ToSlash(f.Value.String()), "~/")
+	if !hasTilde || !slices.Contains([]string{"file", "folder", "directory"}, kind) {
+		return
+	}
+	home, err := os.UserHomeDir()
+	if _, missing := os.Stat(f.Value.String()); err == nil && missing != nil {
+		_ = f.Value.Set(filepath.Join(home, rest)) // these flags accept any text
+	}
 }
 
 // listVar defines a flag that takes a comma-separated list.

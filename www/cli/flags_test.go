@@ -1,9 +1,14 @@
 package cli
 
 import (
+	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"tabraft/raft/testkit/must"
 )
 
 // Flags accept the forms that people type, and those that Windows, Docker and web pages produce.
@@ -70,5 +75,20 @@ func TestDeprecatedAliasSetsTheSameFlag(t *testing.T) {
 				t.Errorf("parsed: %v, value %q, want %q", ok, *got, c.want)
 			}
 		})
+	}
+}
+
+func TestTildeInAPathIsTheHomeFolder(t *testing.T) {
+	home := t.TempDir()
+	t.Setenv("HOME", home)
+	t.Setenv("USERPROFILE", home)
+	t.Chdir(t.TempDir())
+	must.Succeed(t, os.MkdirAll(filepath.Join("~", "old"), 0o777))
+	flags := newFlags("test", "")
+	out, data := flags.String("o", "", "a `folder`"), flags.String("data", "", "a `directory`")
+	secret := flags.String("secret", "", "a `secret`")
+	parseFlags(flags, []string{"-o=~/new/", "-data=~/old", "-secret=~/new"}, nil, io.Discard, io.Discard)
+	if *out != filepath.Join(home, "new") || *data != "~/old" || *secret != "~/new" {
+		t.Errorf("the values are %q, %q and %q", *out, *data, *secret)
 	}
 }
