@@ -147,7 +147,7 @@ func TestFlagsAcceptAFolderWithATrailingSlash(t *testing.T) {
 	t.Setenv("GOPROXY", "off")
 	clean := sample.Clean(t, "../..")
 	clean["class/ann.txtar"] = submission.Save(pageFiles(t, "D"))
-	clean["empty/ann/notes.pdf"], clean["traces/README"] = "", ""
+	clean["empty/ann/notes.pdf"] = ""
 	t.Chdir(clean.Write(t))
 	for line, made := range map[string]string{
 		"lab grade -course src/raft/ -gradescope autograder/ class/": "autograder/course/raft/raft.go",

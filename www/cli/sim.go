@@ -145,6 +145,9 @@ func shrinkSim(o simOptions, b sim.BrokenRun, stdout, stderr io.Writer) error {
 		return fmt.Errorf("seed %d does not violate an invariant when its %d events are replayed", b.Settings.Seed,
 			len(events))
 	}
+	if err := os.MkdirAll(o.out, 0o777); err != nil {
+		return err
+	}
 	name := filepath.Join(o.out, fmt.Sprintf("sim-%d.trace", b.Settings.Seed))
 	f, err := os.Create(name)
 	if err != nil {
