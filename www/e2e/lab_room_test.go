@@ -272,7 +272,8 @@ func testDatabaseInTabs(t *testing.T, tabs []*tab) {
 	leader.front()
 	own, err := leader.labState()
 	must.Succeed(t, err)
-	leader.labPress(fmt.Sprintf("lab-seat:nth-child(%d)", own.Me+1), "Cut off")
+	row := fmt.Sprintf("lab-seat:nth-child(%d)", own.Me+1)
+	leader.labPress(row, "Cut off")
 	waitText(t, leader, "section.trouble", "is cut off", loadTimeout)
 	leader.eval(`void (window.late = room.ask("append x 3"))`, nil)
 	ask(others[0], "append x 4", "")
@@ -284,7 +285,8 @@ func testDatabaseInTabs(t *testing.T, tabs []*tab) {
 	}
 	leader.eval(`document.querySelectorAll("lab-seat")[room.state().me].querySelector(".danger").click()`, nil)
 	ask(others[1], "get x", "1243")
-	leader.labPress("section.trouble", "Restart S")
+	// If the server's last report was a leader's, the banner asks for a write before it offers the restart.
+	leader.labPress(row, "Restart")
 	leader.startCommand("get x")
 	waitText(t, leader, answers, `x = "1243"`, labBuildTimeout)
 }
