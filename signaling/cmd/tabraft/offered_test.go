@@ -49,7 +49,7 @@ func TestOfferedNamesStay(t *testing.T) {
 		}
 	}
 	for _, line := range slices.Concat(pageCalls(t), flagsOf(t), pages(t), metricNames(t), exitStatuses(t)) {
-		now[line] = true
+		now[line], now[withoutAdditions(line)] = true, true
 	}
 	addJSONFields(now, "lab run", "", reflect.TypeFor[builder.Report]())
 	addJSONFields(now, "/healthz", "", reflect.TypeFor[signaling.Health]())
@@ -80,6 +80,15 @@ func TestOfferedNamesStay(t *testing.T) {
 	}
 	all := slices.Sorted(slices.Values(append(slices.Collect(maps.Keys(listed)), fresh...)))
 	must.Succeed(t, os.WriteFile(offeredList, []byte(strings.Join(all, "\n")+"\n"), 0o644))
+}
+
+// withoutAdditions returns a TypeScript declaration without what only adds to it: an option that may also be undefined,
+// and the optional fields of an error. Code that was written against the result compiles with the declaration.
+func withoutAdditions(line string) string {
+	if strings.HasPrefix(line, "page Options: ") && strings.Contains(line, "?: ") {
+		return strings.TrimSuffix(line, " | undefined")
+	}
+	return strings.NewReplacer("(Error & Partial<Failure>)", "Error", "Error & Partial<Failure>", "Error").Replace(line)
 }
 
 // exported returns the exported declarations of a package, without the names of parameters.
