@@ -12,7 +12,6 @@ import (
 	"io"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -57,12 +56,18 @@ func readText(text string) ([]txtar.File, error) {
 	return readSaved(text)
 }
 
-var goFileMarker = regexp.MustCompile(`(?m)^-- .+\.go --\s*$`)
-
 // IsSaved reports whether a file has the form that the lab's page saves, whatever its name is.
 func IsSaved(content []byte) bool {
 	text, _ := input.Text(content)
-	return !beginsGoFile("raft.go", text) && goFileMarker.MatchString(text)
+	if beginsGoFile("raft.go", text) {
+		return false
+	}
+	for line := range strings.Lines(text) {
+		if path.Ext(fileName(line)) == ".go" {
+			return true
+		}
+	}
+	return false
 }
 
 // withoutFences returns the content of a Markdown code block, as pasted from a chat. A text without one is returned
