@@ -71,8 +71,7 @@ func (k *leaderChecker) onRequestVote(c *call, s *server) bool {
 			k.violation(TermWentBack, assumeVotes, s.id, "asked for votes in term %d; "+
 				"it had seen term %d by %s, and received a delayed reply with term %d at %s",
 				c.term, s.term, seconds(s.termSince), r.term, seconds(r.at))
-		} else if v, voted := s.votes[s.term]; voted && 0 < v.replyTerm && v.replyTerm < s.term &&
-			s.statedTerm <= c.term {
+		} else if v, voted := s.votes[s.term]; voted && s.hasNotAdoptedTerm(v.replyTerm, c.term) {
 			k.violation(TermNotAdopted, assumeVotes, s.id,
 				"asked for votes in term %d; it had voted for server %d in term %d at %s, but replied with term %d",
 				c.term, v.candidate, s.term, seconds(v.at), v.replyTerm)
@@ -85,6 +84,13 @@ func (k *leaderChecker) onRequestVote(c *call, s *server) bool {
 	}
 	k.checkRepeatedRequest(c, s)
 	return c.term > s.campaignTerm
+}
+
+// hasNotAdoptedTerm reports whether s granted its vote with a reply of an older term, and has never stated a term above
+// that of its present election. If it has, it did adopt that term, and its term went back afterwards.
+func (s *server) hasNotAdoptedTerm(replyTerm, electionTerm int) bool {
+	repliedWithOlderTerm := 0 < replyTerm && replyTerm < s.term
+	return repliedWithOlderTerm && s.statedTerm <= electionTerm
 }
 
 // checkRepeatedRequest finds a candidate that asks a peer for the same vote long after it first did. A single late
