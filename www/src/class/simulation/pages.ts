@@ -29,7 +29,7 @@ export const course = courseOf(
   lab,
 );
 /** The delay of a message, and the time in which a page loads, in milliseconds. */
-const latency = 100;
+export const latency = 100;
 const loadTime = 1000;
 
 export class TeacherPage {

@@ -4,7 +4,7 @@
 import { noteLesson } from "../../ui/progress";
 import { isInLab } from "../course";
 import { Browser, later, now } from "./browsers";
-import { Device, lessonNumbers, numberOf, type TeacherPage } from "./pages";
+import { Device, latency, lessonNumbers, numberOf, type TeacherPage } from "./pages";
 import { minute, second, type Action } from "./script";
 import { fileName, gapNumbers, partOfGap, sourceOf, typo, type Answer } from "./small-lab";
 
@@ -260,10 +260,18 @@ export class Seat {
   #stuck({ done, movedAt, movedBefore }: Person, isFailing: boolean): boolean[] {
     const { isPaused, resumedAt, sentAt } = this.orders;
     const isMoveOnItsWay = now - movedAt < 5 * second;
-    if (isMoveOnItsWay && now - movedBefore >= 5 * minute) return [false, true];
+    if (isMoveOnItsWay && isOverdue(movedBefore).includes(true)) return [false, true];
     if (isPaused || (done.has(this.#place) && !isFailing)) return [false];
     // The board may count a phone's time from any command, because it does not know what the previous one was.
     const starts = this.device.isLaptop ? [movedAt] : [movedAt, Math.max(movedAt, sentAt)];
-    return starts.map((start) => now - Math.max(start, resumedAt) >= 5 * minute);
+    return starts.flatMap((start) => isOverdue(Math.max(start, resumedAt)));
   }
+}
+
+/**
+ * Returns the right answers to whether five minutes have passed since a time. A student's page takes the teacher's
+ * clock from a message, so its timestamps may be early by that message's delay.
+ */
+function isOverdue(since: number): boolean[] {
+  return [since, since - latency].map((start) => now - start >= 5 * minute);
 }
