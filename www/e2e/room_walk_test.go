@@ -21,7 +21,7 @@ type roomWalk struct {
 	page    string
 	friends []client.Room
 	tabs    []*walkTab
-	own     []string // the names of the rooms that the browser has created, the one that it opened last at the end
+	own     []string // the names of the rooms that the browser has created, the own room last
 	ledger  *ledger  // nil if the pages do not write
 }
 
@@ -76,7 +76,7 @@ func (w *roomWalk) take(steps []roomStep, rounds int) {
 			}
 			w.t.Logf("%v, in %s: %s", tb, tb.room(), steps[i].name)
 			steps[i].take(tb)
-			if len(w.tabs) > 3 {
+			for len(w.tabs) > 3 {
 				w.drop(w.tabs[w.random.IntN(len(w.tabs))]).close()
 			}
 		}
@@ -126,7 +126,14 @@ func (w *roomWalk) steps() []roomStep {
 		}},
 		{"go back", w.goBack},
 		{"follow a link with a target", inNewTab(func(tb *walkTab) { tb.click("#blank") })},
-		{"middle-click a link", inNewTab(func(tb *walkTab) { middleClick(tb.tab, "#link") })},
+		{"middle-click a link", w.openInBackground},
+		{"middle-click a link in an older own room, and use a bookmark in a new tab", func(tb *walkTab) {
+			w.enterOlderOwnRoom(tb)
+			tb.front()
+			w.openInBackground(tb)
+			w.drop(tb).close()
+			w.bookmarkInNewTab(nil)
+		}},
 		{"let a script open a tab", inNewTab(func(tb *walkTab) { tb.click("#script") })},
 		{"use a bookmark", func(tb *walkTab) {
 			tb.click("#text") // a recent click must not count
@@ -258,10 +265,22 @@ func (w *roomWalk) goBack(tb *walkTab) {
 
 func (w *roomWalk) bookmarkInNewTab(*walkTab) { w.add(w.browser.open(w.page), theOwnRoom) }
 
-func (w *roomWalk) thaw(tb *walkTab) {
+// openInBackground middle-clicks a link. The new tab is hidden, so it does not change the own room.
+func (w *roomWalk) openInBackground(tb *walkTab) {
+	own := slices.Clone(w.own)
+	w.add(w.browser.adopt(newTab(w.t, w.browser.pages, func() { middleClick(tb.tab, "#link") })), tb.room())
+	w.own = own
+}
+
+// enterOlderOwnRoom creates a room in a tab, and then a newer one in a new tab.
+func (w *roomWalk) enterOlderOwnRoom(tb *walkTab) {
 	w.createRoom(tb)
 	w.bookmarkInNewTab(nil)
 	w.createRoom(w.tabs[len(w.tabs)-1])
+}
+
+func (w *roomWalk) thaw(tb *walkTab) {
+	w.enterOlderOwnRoom(tb)
 	tb.eval(`document.addEventListener("resume", () => { window.hasThawed = true })`, nil)
 	tb.lifecycle(page.SetWebLifecycleStateStateFrozen)
 	tb.lifecycle(page.SetWebLifecycleStateStateActive)
