@@ -99,8 +99,9 @@ func checkServes(t *testing.T, address string) {
 		return nil
 	})
 
+	room := client.RandomRoom().Token() // the clients of an earlier check may still be connected
 	join := func(id string) *websocket.Conn {
-		hello := signaling.Hello(strings.Repeat("a", 32), signaling.Peer{ID: id, Incarnation: id, Kind: signaling.KindTab})
+		hello := signaling.Hello(room, signaling.Peer{ID: id, Incarnation: id, Kind: signaling.KindTab})
 		dialer := websocket.Dialer{NetDialContext: dial, TLSClientConfig: anyCertificate, Subprotocols: []string{hello}}
 		ws, _, err := dialer.Dial("ws"+strings.TrimPrefix(address, "http")+"signal", http.Header{"Origin": {strings.Join(strings.SplitN(address, "/", 4)[:3], "/")}})
 		if err != nil {
