@@ -24,9 +24,10 @@ const (
 	timeout = 5 * time.Second
 	// never is a value of cluster.budget that is so large that the controller never crashes.
 	never = 1 << 20
-	// joiner is the ID of the group that the cases call group 2, and oldVersion is the version of the old configuration.
-	// Neither is the number of a shard, so that code which confuses them fails.
-	joiner, oldVersion = first + 100, 40
+	// owner and joiner are the IDs of the groups that the cases call 1 and 2, and oldVersion is the version of the old
+	// configuration. None is the number of a shard, so that code which confuses them fails. The IDs are consecutive, as
+	// in the lab's tests, so that a comparison that is off by one fails too.
+	owner, joiner, oldVersion = 100, 101, 40
 )
 
 // A cluster simulates everything that a controller talks to: the configuration store, and two groups of one server
@@ -56,7 +57,7 @@ type entry struct {
 	version rpc.Tversion
 }
 
-var oldGroup, newGroup = tester.ServerName(first, 0), tester.ServerName(joiner, 0)
+var oldGroup, newGroup = tester.ServerName(owner, 0), tester.ServerName(joiner, 0)
 
 // end is the transport to one server of a cluster.
 type end struct {
@@ -196,10 +197,10 @@ func (w *cluster) controller(find gapcases.Finder) shardcfg.Controller {
 // change runs the student's controller while group 2 joins or leaves. Group 2 owns the odd shards.
 func (w *cluster) change(find gapcases.Finder) {
 	one, two := shardcfg.MakeShardConfig(), shardcfg.MakeShardConfig()
-	one.Groups = map[tester.Tgid][]string{first: {oldGroup}}
-	two.Groups = map[tester.Tgid][]string{first: {oldGroup}, joiner: {newGroup}}
+	one.Groups = map[tester.Tgid][]string{owner: {oldGroup}}
+	two.Groups = map[tester.Tgid][]string{owner: {oldGroup}, joiner: {newGroup}}
 	for s := range shardcfg.NShards {
-		one.Shards[s], two.Shards[s] = first, []tester.Tgid{first, joiner}[s%2]
+		one.Shards[s], two.Shards[s] = owner, []tester.Tgid{owner, joiner}[s%2]
 	}
 	old, next := one, two
 	if w.leave {

@@ -266,6 +266,8 @@ var mistakes = []map[int]string{
 	{12: strings.Replace(gapOf(12).Text, `op.Kind != "Get" && `, "", 1)}, // a read erases its key
 	// This one panics in another goroutine than that of the case.
 	{16: strings.Replace(gapOf(16).Text, "old.Shards[shard] !=", "old.Shards[shard+1] !=", 1)},
+	// This one deletes nothing when the next group has the next ID.
+	{16: strings.Replace(gapOf(16).Text, "gid != cfg.Shards[shard]", "gid+1 != cfg.Shards[shard]", 1)},
 	// This one forgets that a snapshot shortens the log.
 	{7: "	if n > rf.commitIndex && rf.log[n].Term == rf.currentTerm {\n"},
 	{8: "	e := labgob.NewEncoder(&buf)\n	e.Encode(rf.currentTerm)\n	e.Encode(rf.votedFor)\n" +
