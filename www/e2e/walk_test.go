@@ -88,6 +88,7 @@ var labWalk = walk{
 		press(".file-menu > button");
 		press("[role=menuitem]", "Delete");
 		if (!text(".chapters [aria-current]").startsWith(tab)) throw new Error("deleting has left " + tab);
+		if (text(".notice-line button").split("Undo").length > 2) throw new Error("two notices offer Undo");
 		press(".notice-line button", "Undo")`,
 	},
 	check: `
@@ -137,7 +138,7 @@ func TestWalkThroughTheLab(t *testing.T) {
 	tb.writeFiles("", map[string]string{"later.go": "package raft\n"})
 	tb.leaveBy(`location.assign(sessionStorage.link)`)
 	waitTrue(t, tb, "the link's code", loadTimeout, `window.lab?.save().includes("later.go") === false`)
-	tb.labPress(".from-link:not([hidden])", "Undo")
+	tb.labPress(".from-link:not([hidden])", "Restore it")
 	waitTrue(t, tb, "the later work", loadTimeout,
 		`lab.save().includes("later.go") && document.querySelector(".from-link").hidden`)
 }

@@ -79,7 +79,7 @@ export class Workspace {
     "p",
     { class: "notice-line from-link", role: "status", hidden: !rememberedInTab()[linkNoticeKey] },
     `This code came from a link. ${previousWork} `,
-    button("Undo", () => void this.#undoLink()),
+    button("Restore it", () => void this.#undoLink()),
     " ",
     button("Dismiss", () => this.#showLinkNotice(false)),
   );
