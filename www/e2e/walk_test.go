@@ -88,7 +88,8 @@ var labWalk = walk{
 		press(".file-menu > button");
 		press("[role=menuitem]", "Delete");
 		if (!text(".chapters [aria-current]").startsWith(tab)) throw new Error("deleting has left " + tab);
-		if (text(".notice-line button").split("Undo").length > 2) throw new Error("two notices offer Undo");
+		const undoButtons = all(".notice-line button").filter((button) => button.textContent.includes("Undo"));
+		if (undoButtons.length > 1) throw new Error("two notices offer Undo");
 		press(".notice-line button", "Undo")`,
 	},
 	check: `
