@@ -260,11 +260,12 @@ export class Seat {
   #stuck({ done, movedAt, movedBefore }: Person, isFailing: boolean): boolean[] {
     const { isPaused, resumedAt, sentAt } = this.orders;
     const isMoveOnItsWay = now - movedAt < 5 * second;
-    if (isMoveOnItsWay && isOverdue(movedBefore).includes(true)) return [false, true];
+    const mayHaveBeenStuck = overdueAnswers(movedBefore).includes(true);
+    if (isMoveOnItsWay && mayHaveBeenStuck) return [false, true];
     if (isPaused || (done.has(this.#place) && !isFailing)) return [false];
     // The board may count a phone's time from any command, because it does not know what the previous one was.
     const starts = this.device.isLaptop ? [movedAt] : [movedAt, Math.max(movedAt, sentAt)];
-    return starts.flatMap((start) => isOverdue(Math.max(start, resumedAt)));
+    return starts.flatMap((start) => overdueAnswers(Math.max(start, resumedAt)));
   }
 }
 
@@ -272,6 +273,6 @@ export class Seat {
  * Returns the right answers to whether five minutes have passed since a time. A student's page takes the teacher's
  * clock from a message, so its timestamps may be early by that message's delay.
  */
-function isOverdue(since: number): boolean[] {
+function overdueAnswers(since: number): boolean[] {
   return [since, since - latency].map((start) => now - start >= 5 * minute);
 }

@@ -10,7 +10,7 @@ import { problemsOf, statusText } from "../help";
 import { later, now, runUntil, startBrowsers } from "./browsers";
 import { Checker, maxLag, type Fault } from "./checker";
 import { course, TeacherPage } from "./pages";
-import { classDuration, drawScript, formatScript, formatTime, second, type Script } from "./script";
+import { classDuration, drawScript, formatScript, formatTime, minute, second, type Script } from "./script";
 import { Seat, type Orders, type Row } from "./seat";
 
 /** As in teacher.ts. */
@@ -104,6 +104,16 @@ async function explain(script: Script, fault: Fault): Promise<string> {
   }
   return `${formatScript(short)}\n${formatTime(fault.at)} ON THE BOARD, ${fault.kind} (${fault.details})\n`;
 }
+
+test("the board may count five minutes early by the delay of a message", async () => {
+  const script: Script = [
+    { at: 48 * second, seat: 1, action: "joins" },
+    { at: 7 * minute + 4 * second, command: "gap 2" },
+    { at: 13 * minute + 37 * second, seat: 1, action: "moves on" },
+    { at: 18 * minute + 36 * second, command: "lesson 1" },
+  ];
+  assert.deepEqual(await play(script, 20 * minute), []);
+});
 
 // To repeat class 13: make test-pages RUN=simulation SEED=13
 const firstSeed = Number(process.env["FIRST"] ?? process.env["SEED"] ?? 1);
