@@ -62,6 +62,13 @@ export class Roster {
     return new Set(this.#pages.keys());
   }
 
+  /** Returns the class for the teacher's next page, which learns from it that the connected students were just here. */
+  storedAt(now: number): StoredClass {
+    const people = { ...this.people };
+    for (const id of this.#pages.keys()) people[id] = { ...people[id], ".seen": [now, ""] };
+    return { ...this.stored, people };
+  }
+
   /** Handles a student's message. Returns the reply, or undefined if the message is malformed or the class is full. */
   receive(
     { id, incarnation }: Pick<Peer, "id" | "incarnation">,
@@ -96,7 +103,7 @@ export class Roster {
 
   /** Marks all students as disconnected, because the teacher's own connection was lost. */
   lost(now: number): void {
-    for (const id of this.#pages.keys()) this.#setFacts(id, { ...this.people[id], ".seen": [now, ""] });
+    this.people = this.storedAt(now).people;
     this.#pages.clear();
   }
 

@@ -58,7 +58,7 @@ export class TeacherPage {
   }
 
   reload(): void {
-    this.#roster = new Roster(readClass(writeClass(this.stored)));
+    this.#roster = new Roster(readClass(writeClass(this.#roster.storedAt(Date.now()))));
     this.#openedAt = Date.now();
     for (const connection of this.connections) later(connection.page, loadTime, connection.sendState);
   }

@@ -115,6 +115,15 @@ test("the board may count five minutes early by the delay of a message", async (
   assert.deepEqual(await play(script, 20 * minute), []);
 });
 
+test("students who have done nothing for an hour stay here, and stuck, when the teacher reloads", async () => {
+  const script: Script = [
+    { at: minute, seat: 1, action: "joins" },
+    { at: minute, seat: 2, action: "joins on a phone" },
+    { at: 70 * minute, command: "reload" },
+  ];
+  assert.deepEqual(await play(script, 72 * minute), []);
+});
+
 // To repeat class 13: make test-pages RUN=simulation SEED=13
 const firstSeed = Number(process.env["FIRST"] ?? process.env["SEED"] ?? 1);
 const classes = Number(process.env["ROUNDS"] ?? 1);
