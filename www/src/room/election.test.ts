@@ -91,6 +91,17 @@ test("a server that has missed a term does not say who led before the winner", a
   );
 });
 
+test("the leader before the winner is not named if the winner has missed a leader that this server knows", async () => {
+  const missedBear = { previous: "X" };
+  for (const election of [missedBear, { ...missedBear, handover: true }, { previous: "O" }]) {
+    const { headline, previous } = (await summary({ election }))!;
+    assert.deepEqual([headline, previous], ["Owl was elected in term 5.", undefined]);
+  }
+  const { state, record } = after({});
+  record.events[0]!.kind = "sent"; // Fox itself was the leader, and Bear its follower
+  assert.equal((await new LastElection().follow(state, async () => record))!.headline, "Owl was elected in term 5.");
+});
+
 test("votes are listed only if they are a majority of the voters", async () => {
   for (const [voters, votes, tally] of [
     ["BFO", "OFB", "Votes: Owl, Fox, and Bear (3 of 3)."],

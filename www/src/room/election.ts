@@ -32,7 +32,7 @@ export interface ElectionSummary {
   election: Election;
   record: ElectionRecord;
   self: string;
-  /** The leader before the winner, unless this server may have missed another one in between. */
+  /** The leader before the winner, unless the winner or this server may have missed another one in between. */
   previous: string | undefined;
   /** Why the previous leader was replaced, if the record shows it. */
   cause: "went away" | "was cut off" | undefined;
@@ -108,7 +108,10 @@ function summarize(election: Election, record: ElectionRecord, state: State): El
     cause = causeOf(election, record, state.id);
   // If this server has not seen how the previous leader's time ended, it may have missed a whole leader after that.
   const knowsPrevious = cause || handover ? hasSeenTermBefore(record) : hasSeenLeaderBefore(record);
-  if (!knowsPrevious) return { ...facts, previous: undefined, cause: undefined, headline: elected, details: tally };
+  // The winner may have missed a leader too, and then reports an earlier one.
+  const isDisputed = (lastLeaderIn(record, state.id) ?? previous) !== previous;
+  if (!knowsPrevious || isDisputed)
+    return { ...facts, previous: undefined, cause: undefined, headline: elected, details: tally };
 
   const fate = handover ? "handed over leadership" : (cause ?? "lost its leadership");
   const headline =
@@ -129,6 +132,13 @@ function hasSeenTermBefore({ term, events }: ElectionRecord): boolean {
 /** Reports whether a record shows the leader of the term before the winner's. */
 function hasSeenLeaderBefore({ term, events }: ElectionRecord): boolean {
   return events.some((event) => event.term === term - 1 && event.type === "AppendEntries");
+}
+
+/** Returns the newest leader before the winner's term that the record of the server `self` shows. */
+function lastLeaderIn({ term, events }: ElectionRecord, self: string): string | undefined {
+  const earlier = events.filter((event) => event.type === "AppendEntries" && event.term < term);
+  const [newest] = earlier.sort((a, b) => b.term - a.term);
+  return newest?.kind === "sent" ? self : newest?.peer;
 }
 
 /** In milliseconds: by how much two servers' measurements of one election may differ. */
