@@ -109,7 +109,8 @@ function summarize(election: Election, record: ElectionRecord, state: State): El
   // If this server has not seen how the previous leader's time ended, it may have missed a whole leader after that.
   const knowsPrevious = cause || handover ? hasSeenTermBefore(record) : hasSeenLeaderBefore(record);
   // The winner may have missed a leader too, and then reports an earlier one.
-  const isDisputed = (lastLeaderIn(record, state.id) ?? previous) !== previous;
+  const lastSeenLeader = lastLeaderIn(record, state.id);
+  const isDisputed = lastSeenLeader !== undefined && lastSeenLeader !== previous;
   if (!knowsPrevious || isDisputed)
     return { ...facts, previous: undefined, cause: undefined, headline: elected, details: tally };
 
