@@ -48,8 +48,14 @@ func TestPrintedCommandsWorkInOtherShells(t *testing.T) {
 
 // paste returns what the shell prints for the lines.
 func (in terminal) paste(t *testing.T, lines ...string) string {
+	// The input is a file, because Wine's cmd reads only the first line from a pipe.
+	path := filepath.Join(t.TempDir(), "pasted")
+	must.Succeed(t, os.WriteFile(path, []byte(strings.Join(lines, "\n")+"\n"), 0o644))
+	pasted, err := os.Open(path)
+	must.Succeed(t, err)
+	defer pasted.Close()
 	command := exec.CommandContext(t.Context(), in[0], in[1:]...)
-	command.Stdin = strings.NewReader(strings.Join(lines, "\n") + "\n")
+	command.Stdin = pasted
 	out, _ := command.CombinedOutput() // most of these commands fail, as they should
 	return strings.ReplaceAll(string(out), "\r\n", "\n")
 }
