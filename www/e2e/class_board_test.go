@@ -44,6 +44,10 @@ func TestStudentsShareAComputer(t *testing.T) {
 	stageHas(t, first, "a first leader", stageLeads)
 	first.eval(firstLesson, nil)
 	waitRows(t, teacher, "Ana Lesson 1 · finished 1 of")
+	waitTrue(t, teacher, "a saved class to record that Ana is connected", spreadTimeout, `((now) => {
+		const [ana] = Object.values(JSON.parse(classroom.save()).people);
+		return ana[".seen"]?.[0] >= now;
+	})(Date.now())`)
 	teacher.chooseActivity("Gap 2:")
 	teacher.clickText(".primary", "Send everyone to gap 2")
 	waitRows(t, teacher, "Ana Gap 2 1 of")

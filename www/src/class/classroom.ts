@@ -83,7 +83,7 @@ export class Classroom {
   }
 
   get stored(): StoredClass {
-    return this.#roster.stored;
+    return this.#roster.storedAt(Date.now());
   }
 
   /** Stores the class and disconnects. */
@@ -225,6 +225,6 @@ export class Classroom {
     if (this.#ended) return;
     clearTimeout(this.#saveTimer);
     this.#saveTimer = 0;
-    this.isStored = storeClass(this.#roster.storedAt(Date.now()), this.code);
+    this.isStored = storeClass(this.stored, this.code);
   }
 }
