@@ -191,11 +191,12 @@ func runPeer(ctx context.Context, o peerOptions, stdout, stderr io.Writer) (stat
 				return exitFailed, fmt.Errorf("forcing a new cluster: %w", err)
 			}
 		}
+		if err := os.Rename(o.dir, archive); err != nil {
+			return exitFailed, fmt.Errorf("%w; archiving its data failed: %w; a mount point cannot be renamed, "+
+				"so on a volume, give -data a subdirectory and move the files there", over.why, err)
+		}
 		fmt.Fprintf(stdout, "tabraft peer: %v; it continues as a new server, and its old data is now in %s\n",
 			over.why, archive)
-		if err := os.Rename(o.dir, archive); err != nil {
-			return exitFailed, fmt.Errorf("archiving the old server's data: %w", err)
-		}
 		if over.force != nil {
 			if err := os.Rename(next, o.dir); err != nil {
 				return exitFailed, fmt.Errorf("forcing a new cluster: %w", err)

@@ -17,6 +17,7 @@ import (
 	"tabraft/raft/kv"
 	"tabraft/raft/node"
 	"tabraft/raft/node/wal"
+	"tabraft/raft/testkit/doctest"
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 	"tabraft/signaling"
@@ -287,11 +288,22 @@ func TestPeerJoinsLeavesAndRejoins(t *testing.T) {
 	await(t, "two voters again", first, func(s view.State) bool { return s.Quorum.Voters == 2 && s.Problem == "" })
 }
 
+// manualsDirectory returns a temporary volume, and the directory that the manual's `docker run` gives a peer there.
+func manualsDirectory(t *testing.T) (volume, dir string) {
+	command := regexp.MustCompile(`docker run -v \w+:(\S+) .* peer -data (\S+)`)
+	paths := command.FindStringSubmatch(doctest.Read(t, "www/docs/operate/hosting.md"))
+	if paths == nil {
+		t.Fatalf("the manual has no command %s", command)
+	}
+	root := t.TempDir()
+	return filepath.Join(root, paths[1]), filepath.Join(root, paths[2])
+}
+
 // A peer that was removed while it was offline rejoins as a new server.
 func TestPeerRemovedWhileAway(t *testing.T) {
 	tier.Long(t)
 	first, room, link := startTwo(t)
-	dir := filepath.Join(t.TempDir(), "peer")
+	volume, dir := manualsDirectory(t)
 	// A shell appends the slash when it completes the name.
 	args := []string{"-room", link, "-data", dir + "/", "-remove-after", "5s", "-hand-over=false"}
 	p := startPeer(t, args...)
@@ -300,6 +312,17 @@ func TestPeerRemovedWhileAway(t *testing.T) {
 	p.cancel()
 	p.ended()
 	removeMember(t, first, id)
+
+	// If the directory cannot be renamed, the peer says what to do, and its data stays.
+	archive := dir + ".removed-" + id
+	must.Succeed(t, os.MkdirAll(filepath.Join(archive, "obstacle"), 0o755))
+	status, stdout, stderr := startPeer(t, args...).ended()
+	if status != exitFailed || !strings.Contains(stderr, "give -data a subdirectory") ||
+		strings.Contains(strings.Join(stdout, "\n"), "is now in") {
+		t.Errorf("status %d\nstdout: %q\nstderr: %s", status, stdout, stderr)
+	}
+	must.Succeed(t, os.RemoveAll(archive))
+
 	p = startPeer(t, args...)
 	p.expect(`this is .*\(` + id + `\).*`)
 	p.expect(`this server was removed from the cluster while it was away.*; it continues as a new server, and its old data is now in .*` + id)
@@ -307,8 +330,11 @@ func TestPeerRemovedWhileAway(t *testing.T) {
 		t.Errorf("it is still %s", id)
 	}
 	p.expect(`(?:follower|leader), term \d+, 3 of 3 servers alive`)
-	if _, err := os.Stat(filepath.Join(dir+".removed-"+id, "log-a")); err != nil {
+	if _, err := os.Stat(filepath.Join(archive, "log-a")); err != nil {
 		t.Errorf("its state was not kept: %v", err)
+	}
+	if filepath.Dir(archive) != volume {
+		t.Errorf("its state has left the volume %s for %s", volume, archive)
 	}
 	await(t, "three voters", first, func(s view.State) bool {
 		return s.Quorum == view.Quorum{Alive: 3, Needed: 2, Voters: 3}
