@@ -185,6 +185,10 @@ func runPeer(ctx context.Context, o peerOptions, stdout, stderr io.Writer) (stat
 		if over == nil {
 			return exitCode(err), err
 		}
+		// Renaming a symbolic link would put the new log beside the link, which may be on another disk.
+		if target, err := filepath.EvalSymlinks(o.dir); err == nil {
+			o.dir = target
+		}
 		archive, next := o.dir+".removed-"+over.id, o.dir+".new"
 		if over.force != nil {
 			if err := over.force.WriteDir(next, o.dir, logger); err != nil {
@@ -192,8 +196,9 @@ func runPeer(ctx context.Context, o peerOptions, stdout, stderr io.Writer) (stat
 			}
 		}
 		if err := os.Rename(o.dir, archive); err != nil {
-			return exitFailed, fmt.Errorf("%w; archiving its data failed: %w; a mount point cannot be renamed, "+
-				"so on a volume, give -data a subdirectory and move the files there", over.why, err)
+			return exitFailed, fmt.Errorf("%w; archiving its data failed: %w; if the directory is a mount point, "+
+				"or its parent is not writable, move the files into a subdirectory and give that to -data",
+				over.why, err)
 		}
 		fmt.Fprintf(stdout, "tabraft peer: %v; it continues as a new server, and its old data is now in %s\n",
 			over.why, archive)

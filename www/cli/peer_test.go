@@ -304,8 +304,11 @@ func TestPeerRemovedWhileAway(t *testing.T) {
 	tier.Long(t)
 	first, room, link := startTwo(t)
 	volume, dir := manualsDirectory(t)
+	alias := filepath.Join(t.TempDir(), "alias")
+	must.Succeed(t, os.MkdirAll(dir, 0o755))
+	must.Succeed(t, os.Symlink(dir, alias))
 	// A shell appends the slash when it completes the name.
-	args := []string{"-room", link, "-data", dir + "/", "-remove-after", "5s", "-hand-over=false"}
+	args := []string{"-room", link, "-data", alias + "/", "-remove-after", "5s", "-hand-over=false"}
 	p := startPeer(t, args...)
 	id := p.expect(`this is \w+ \w+ \(([0-9a-f]{16})\), room ` + room.Name)[0]
 	p.expect(`(?:follower|leader), term \d+, 3 of 3 servers alive`)
@@ -317,7 +320,7 @@ func TestPeerRemovedWhileAway(t *testing.T) {
 	archive := dir + ".removed-" + id
 	must.Succeed(t, os.MkdirAll(filepath.Join(archive, "obstacle"), 0o755))
 	status, stdout, stderr := startPeer(t, args...).ended()
-	if status != exitFailed || !strings.Contains(stderr, "give -data a subdirectory") ||
+	if status != exitFailed || !strings.Contains(stderr, "move the files into a subdirectory") ||
 		strings.Contains(strings.Join(stdout, "\n"), "is now in") {
 		t.Errorf("status %d\nstdout: %q\nstderr: %s", status, stdout, stderr)
 	}
@@ -335,6 +338,9 @@ func TestPeerRemovedWhileAway(t *testing.T) {
 	}
 	if filepath.Dir(archive) != volume {
 		t.Errorf("its state has left the volume %s for %s", volume, archive)
+	}
+	if _, err := os.Stat(filepath.Join(dir, "log-a")); err != nil {
+		t.Errorf("the new server's log is not on the volume: %v", err)
 	}
 	await(t, "three voters", first, func(s view.State) bool {
 		return s.Quorum == view.Quorum{Alive: 3, Needed: 2, Voters: 3}
