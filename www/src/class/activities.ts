@@ -21,7 +21,6 @@ import type { Classroom } from "./classroom";
 import { findActivity, headingOf, type Activity, type Course } from "./course";
 import { destinationOf, inClassCluster } from "./member";
 import { readQuestion, unknownGuess, unknownText, type Question } from "./question";
-import { quizzesOf } from "./results";
 import { formatCode } from "./crypto";
 import { commonActivity, nextActivity, totals } from "./standing";
 
@@ -60,7 +59,7 @@ export class Activities {
   }
 
   get #destination(): string {
-    return destinationOf(this.room.stored.said, Date.now());
+    return destinationOf(this.room.said, Date.now());
   }
 
   get #isCluster(): boolean {
@@ -117,11 +116,6 @@ export class Activities {
   /** The running quiz, or the last one. */
   get quiz(): ClassTest | undefined {
     return readTest(this.room.broadcastValue("exam"));
-  }
-
-  /** The start times of all quizzes, oldest first. */
-  get quizzes(): string[] {
-    return quizzesOf(this.room.stored);
   }
 
   /** The time left in the quiz, in milliseconds. */

@@ -54,8 +54,8 @@ function classOf(students: Record<string, Record<string, string>>) {
     get people() {
       return studentsOf(roster, roster.present, clock.now);
     },
-    get stored() {
-      return roster.stored;
+    get said() {
+      return roster.said;
     },
     broadcastValue: (key: string) => getValue(roster.said, key),
     broadcast: (key: string, what: string) => roster.broadcast(key, what, clock.now),

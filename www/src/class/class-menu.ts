@@ -17,7 +17,6 @@ import {
   readClass,
   writeClass,
 } from "./storage";
-import { quizzesOf } from "./results";
 import { formatCode } from "./crypto";
 
 const deleteWarning = "Delete this class with all names and progress? Only a saved file can restore it.";
@@ -39,7 +38,7 @@ export function classMenu(
     }),
     button("Open a file", () => pick.click()),
     button("Export progress as CSV", () =>
-      download(`${fileName()}.csv`, `\ufeff${progressCsv(room.people, quizzesOf(room.stored))}`, "text/csv"),
+      download(`${fileName()}.csv`, `\ufeff${progressCsv(room.people, room.quizzes)}`, "text/csv"),
     ),
     button("Start a new class", () => switchClass(room)),
     ...storedClasses()

@@ -5,7 +5,8 @@ import { unpack } from "../learn/link";
 import type { Timeline } from "../pictures/timeline";
 import { signalAddress } from "../ui/site";
 import { nameOnBoard, studentsOf, type Student } from "./board";
-import { getValue } from "./facts";
+import { getValue, type Facts } from "./facts";
+import { quizzesOf } from "./results";
 import { storeClass } from "./storage";
 import { Roster, type StoredClass } from "./roster";
 import { newIncarnation } from "./peer";
@@ -82,8 +83,19 @@ export class Classroom {
     this.#save();
   }
 
+  /** A copy of the class, for the browser's storage or a file. */
   get stored(): StoredClass {
     return this.#roster.storedAt(Date.now());
+  }
+
+  /** All that is broadcast to the students. */
+  get said(): Facts {
+    return this.#roster.said;
+  }
+
+  /** The start times of all quizzes, oldest first. */
+  get quizzes(): string[] {
+    return quizzesOf(this.#roster);
   }
 
   /** Stores the class and disconnects. */

@@ -25,7 +25,8 @@ export class QuizPanel {
   }
 
   draw(): void {
-    const { quizzes: tests, timeLeft, room } = this.activities;
+    const { timeLeft, room } = this.activities;
+    const tests = room.quizzes;
     this.element.hidden = tests.length === 0;
     this.#quizMenu.hidden = tests.length < 2;
     drawOnce(this.#quizMenu, tests, () =>

@@ -41,8 +41,8 @@ export class TeacherPage {
   #openedAt = 0;
   readonly publicKey = keysOf(readKey(this.#roster.secret)).publicKey;
 
-  get stored() {
-    return this.#roster.stored;
+  get said() {
+    return this.#roster.said;
   }
   get people(): Student[] {
     return studentsOf(this.#roster, this.#roster.present, Date.now(), this.#openedAt);
