@@ -84,6 +84,19 @@ func TestPeerCommandLine(t *testing.T) {
 	}
 }
 
+// An archive's name is the directory's name with a suffix, and must not lie inside the directory.
+func TestPeerFindsTheNameOfItsDirectory(t *testing.T) {
+	dir := t.TempDir()
+	t.Chdir(dir)
+	for _, typed := range []string{".", "./", dir + "/", dir + "/."} {
+		o := peerOptions{link: client.RandomRoom().Link("http://127.0.0.1:1/"), dir: typed}
+		must.Succeed(t, o.complete())
+		if o.dir != dir {
+			t.Errorf("-data %s is %s, and not %s", typed, o.dir, dir)
+		}
+	}
+}
+
 // runningPeer is a `tabraft peer` in this process.
 type runningPeer struct {
 	t      *testing.T
