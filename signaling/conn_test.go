@@ -123,22 +123,24 @@ func (l *pipeListener) Close() error {
 
 func (l *pipeListener) Addr() net.Addr { return &net.TCPAddr{} }
 
-// joinInMemory starts a server, and returns the socket of a client that has joined a room.
-func joinInMemory(t *testing.T) (*Server, net.Conn) {
+// serveInMemory starts a server with the default limits. It returns a function that lets a peer join a room there.
+func serveInMemory(t *testing.T) (*Server, func(Peer) *client) {
 	s, err := New(Config{})
 	must.Succeed(t, err)
 	listener := &pipeListener{conns: make(chan net.Conn, 1)}
 	go http.Serve(listener, s)
-	ours, theirs := net.Pipe()
-	listener.conns <- theirs
 	t.Cleanup(func() {
-		ours.Close()
 		listener.Close()
 		s.Shutdown(t.Context())
 	})
-	upgrade(t, ours, tokenA, peer(1, 1)).expect(TypeWelcome)
-	ours.SetDeadline(time.Time{})
-	return s, ours
+	return s, func(p Peer) *client {
+		ours, theirs := net.Pipe()
+		listener.conns <- theirs
+		t.Cleanup(func() { ours.Close() })
+		c := upgrade(t, ours, tokenA, p)
+		c.expect(TypeWelcome)
+		return c
+	}
 }
 
 // upgrade opens a WebSocket over a connection, and sends a hello.
@@ -167,7 +169,9 @@ func TestUnfinishedMessageMeetsADeadline(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s, sock := joinInMemory(t)
+				s, join := serveInMemory(t)
+				sock := join(peer(1, 1)).ws.NetConn()
+				sock.SetDeadline(time.Time{})
 				if c.reads {
 					go io.Copy(io.Discard, sock)
 				}
@@ -184,4 +188,54 @@ func TestUnfinishedMessageMeetsADeadline(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A receiver whose queue fills is removed from its room, and learns why when it reads again.
+func TestSlowReceiver(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, join := serveInMemory(t)
+		slow, sender := join(peer(1, 1)), join(peer(2, 1))
+		receiver := slow.conn(s)
+		synctest.Wait() // the server is blocked in writing that the sender has joined
+
+		big := Message{Type: TypeSignal, To: slow.peer.ID, Payload: make([]byte, MaxPayloadBytes)}
+		for sent := 0; receiver.failure() == nil; sent += MaxPayloadBytes {
+			if sent > MaxQueueBytes {
+				t.Fatalf("%d bytes are queued", sent)
+			}
+			sender.write(big)
+			synctest.Wait()
+		}
+		slow.expectPeer(TypeJoined, sender.peer)
+		slow.expectRefusal(CodeSlow) // the queued signals are dropped
+		sender.expectPeer(TypeLeft, slow.peer)
+	})
+}
+
+// A receiver that stops reading is removed after WriteTimeout, although its queue is not full.
+func TestBlockedWriteMeetsADeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, join := serveInMemory(t)
+		blocked, watcher := join(peer(1, 1)), join(peer(2, 1))
+		began := time.Now()
+		watcher.expectPeer(TypeLeft, blocked.peer)
+		if took := time.Since(began); took != WriteTimeout {
+			t.Errorf("it was removed after %v, want %v", took, WriteTimeout)
+		}
+	})
+}
+
+// Too many bytes close the connection, even if each message is within its limit.
+func TestFloodOfBytes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, join := serveInMemory(t)
+		c := join(peer(1, 1))
+		full := string(Message{Type: TypeSignal, To: peer(9, 1).ID, Payload: make([]byte, MaxPayloadBytes)}.Encode())
+		for range ByteBurst / len(full) {
+			c.raw(full)
+			c.expectError(CodeNoSuchPeer)
+		}
+		c.raw(full)
+		c.expectRefusal(CodeFlood)
+	})
 }

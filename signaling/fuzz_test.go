@@ -83,7 +83,7 @@ func (c *client) expectValidMessagesUntilClosed() {
 // serveForFuzzing starts a server, and returns a function that connects to it. The server has a Unix socket, because a
 // fuzzer would use up the TCP ports.
 func serveForFuzzing(f *testing.F) func(*testing.T) *net.UnixConn {
-	s, err := New(Config{Secret: "secret", STUNPort: 3478, Relay: true, Limits: Limits{CloseGrace: waitTimeout}})
+	s, err := New(Config{Secret: "secret", STUNPort: 3478, Relay: true, Limits: Limits{}.withoutDeadlines()})
 	must.Succeed(f, err)
 	folder, err := os.MkdirTemp("", "") // the name of f.TempDir may be too long for a socket
 	must.Succeed(f, err)

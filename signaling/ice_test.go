@@ -92,7 +92,7 @@ func TestClientsAreToldTheDefaultPortOfTheirScheme(t *testing.T) {
 // new password before the old one expires.
 func TestTURNPasswordsForClientsInARoom(t *testing.T) {
 	_, web := start(t, Config{ICE: []string{"stun:h:1"}, Secret: "north",
-		STUNPort: 3478, Relay: true, Limits: Limits{CredentialTTL: 2 * time.Second}})
+		STUNPort: 3478, Relay: true, Limits: Limits{CredentialTTL: 2 * time.Second, PingInterval: PingInterval}})
 	port := web.Listener.Addr().(*net.TCPAddr).Port
 	first := connect(t, web, Hello(tokenA, peer(1, 1)))
 	plain := fmt.Sprintf("[stun:h:1 stun:127.0.0.1:3478 stun:127.0.0.1:%d]", port)
@@ -134,7 +134,7 @@ func TestRelayWithoutATransportIsOfferedOverTCPToo(t *testing.T) {
 // has expired meanwhile, so it gets a new one immediately.
 func TestTURNPasswordsAfterSleep(t *testing.T) {
 	s, web := start(t, Config{Secret: "north", STUNPort: 3478, Relay: true,
-		Limits: Limits{PingInterval: 100 * time.Millisecond, PongWait: time.Hour}})
+		Limits: Limits{PingInterval: 100 * time.Millisecond}})
 	first := join(t, web, tokenA, peer(1, 1))
 	join(t, web, tokenA, peer(2, 1), peer(1, 1))
 	first.expect(TypeICE)
