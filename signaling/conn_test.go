@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/gorilla/websocket"
 
 	"tabraft/raft/testkit/must"
+	"tabraft/signaling/internal/memnet"
 )
 
 // frame returns a client's frame with a payload of at most 125 bytes. Its mask is zero, so the payload is readable.
@@ -103,41 +103,21 @@ func TestReceiversShareOneCopyOfASignal(t *testing.T) {
 	}
 }
 
-// pipeListener accepts connections in memory, so that a server can run in virtual time.
-type pipeListener struct {
-	conns chan net.Conn
-	once  sync.Once
-}
-
-func (l *pipeListener) Accept() (net.Conn, error) {
-	if c, ok := <-l.conns; ok {
-		return c, nil
-	}
-	return nil, net.ErrClosed
-}
-
-func (l *pipeListener) Close() error {
-	l.once.Do(func() { close(l.conns) })
-	return nil
-}
-
-func (l *pipeListener) Addr() net.Addr { return &net.TCPAddr{} }
-
 // serveInMemory starts a server with the default limits. It returns a function that lets a peer join a room there.
 func serveInMemory(t *testing.T) (*Server, func(Peer) *client) {
 	s, err := New(Config{})
 	must.Succeed(t, err)
-	listener := &pipeListener{conns: make(chan net.Conn, 1)}
+	listener := memnet.Listen()
 	go http.Serve(listener, s)
 	t.Cleanup(func() {
 		listener.Close()
 		s.Shutdown(t.Context())
 	})
 	return s, func(p Peer) *client {
-		ours, theirs := net.Pipe()
-		listener.conns <- theirs
-		t.Cleanup(func() { ours.Close() })
-		c := upgrade(t, ours, tokenA, p)
+		sock, err := listener.Dial(t.Context(), "", "")
+		must.Succeed(t, err)
+		t.Cleanup(func() { sock.Close() })
+		c := upgrade(t, sock, tokenA, p)
 		c.expect(TypeWelcome)
 		return c
 	}

@@ -3,7 +3,6 @@
 package client
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -11,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 
 	"github.com/gorilla/websocket"
 
@@ -20,6 +20,7 @@ import (
 
 // broker is a small MQTT broker. signaling/e2e tests with real ones.
 type broker struct {
+	network
 	address  string
 	password string
 	dropsAll bool // if set, the broker forwards no messages
@@ -39,7 +40,7 @@ type reader struct {
 func newBroker(t *testing.T) *broker {
 	b := &broker{password: "secret", people: map[*reader]bool{}}
 	upgrader := websocket.Upgrader{Subprotocols: []string{mqttProtocol}}
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := b.network.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ws, err := upgrader.Upgrade(w, r, nil)
 		if err != nil {
 			return
@@ -47,9 +48,8 @@ func newBroker(t *testing.T) *broker {
 		defer ws.Close()
 		b.serve(ws)
 	}))
-	t.Cleanup(server.Close)
-	host := strings.TrimPrefix(server.URL, "http://")
-	b.address = "mqtt+ws://mia:%s@" + host + "/mqtt#topic=school/raft&stun=10.0.0.1:3478"
+	t.Cleanup(func() { server.Close() })
+	b.address = "mqtt+ws://mia:%s@localhost/mqtt#topic=school/raft&stun=10.0.0.1:3478"
 	return b
 }
 
@@ -136,9 +136,9 @@ func (b *broker) pass(message []byte) {
 
 // enter joins a room through the broker.
 func (b *broker) enter(t *testing.T, room Room, number int) (*Client, events) {
-	heard, id := make(events, 100), fmt.Sprintf("%016x", number)
-	c := Start(Config{
-		URL: fmt.Sprintf(b.address, b.password), Room: room, Handler: heard,
+	id := fmt.Sprintf("%016x", number)
+	return b.startClient(t, Config{
+		URL: fmt.Sprintf(b.address, b.password), Room: room,
 		Peer: signaling.Peer{ID: id, Incarnation: id, Kind: signaling.KindTab},
 		ICE: func(servers []signaling.ICEServer) {
 			if len(servers) != 1 || servers[0].URLs[0] != "stun:10.0.0.1:3478" {
@@ -146,38 +146,33 @@ func (b *broker) enter(t *testing.T, room Room, number int) (*Client, events) {
 			}
 		},
 	})
-	t.Cleanup(func() {
-		c.Close()
-		<-c.Done()
-	})
-	return c, heard
 }
 
 func TestRoomOnBroker(t *testing.T) {
-	b, room := newBroker(t), RandomRoom()
-	one, atOne := b.enter(t, room, 1)
-	atOne.expect(t, "welcome 0")
-	two, atTwo := b.enter(t, room, 2)
-	if atTwo.either(t, "welcome 1", "welcome 0") == "welcome 0" { // the reply may be late on a busy computer
-		atTwo.expect(t, "joined 0000000000000001")
-	}
-	atOne.expect(t, "joined 0000000000000002")
-	must.Succeed(t, one.Send("0000000000000002", []byte("a secret offer")))
-	atTwo.expect(t, "signal 0000000000000001 a secret offer")
-	_, atThree := b.enter(t, RandomRoom(), 3) // joins a different room
-	atThree.expect(t, "welcome 0")
-	two.Close()
-	atOne.expect(t, "left 0000000000000002")
+	synctest.Test(t, func(t *testing.T) {
+		b, room := newBroker(t), RandomRoom()
+		one, atOne := b.enter(t, room, 1)
+		atOne.expect(t, "welcome 0")
+		two, atTwo := b.enter(t, room, 2)
+		atTwo.expect(t, "welcome 1")
+		atOne.expect(t, "joined 0000000000000002")
+		must.Succeed(t, one.Send("0000000000000002", []byte("a secret offer")))
+		atTwo.expect(t, "signal 0000000000000001 a secret offer")
+		_, atThree := b.enter(t, RandomRoom(), 3) // joins a different room
+		atThree.expect(t, "welcome 0")
+		two.Close()
+		atOne.expect(t, "left 0000000000000002")
 
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for _, message := range b.passed {
-		for _, word := range []string{"secret", "offer", "joined", room.Name, "incarnation"} {
-			if strings.Contains(string(message), word) {
-				t.Errorf("the broker can read %q", word)
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		for _, message := range b.passed {
+			for _, word := range []string{"secret", "offer", "joined", room.Name, "incarnation"} {
+				if strings.Contains(string(message), word) {
+					t.Errorf("the broker can read %q", word)
+				}
 			}
 		}
-	}
+	})
 }
 
 func TestBrokerRefuses(t *testing.T) {
@@ -186,21 +181,24 @@ func TestBrokerRefuses(t *testing.T) {
 		"pass on":      func(b *broker) { b.dropsAll = true },
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			b := newBroker(t)
-			change(b)
-			self := signaling.Peer{ID: "0000000000000001", Incarnation: "0000000000000001", Kind: signaling.KindTab}
-			s, err := dialBroker(context.Background(), dial, fmt.Sprintf(b.address, b.password), RandomRoom(), self)
-			if err == nil {
-				if _, more := <-s.messages(); more {
-					t.Fatal("the room is open")
+			synctest.Test(t, func(t *testing.T) {
+				b := newBroker(t)
+				change(b)
+				self := signaling.Peer{ID: "0000000000000001", Incarnation: "0000000000000001", Kind: signaling.KindTab}
+				s, err := dialBroker(t.Context(), b.dial, fmt.Sprintf(b.address, b.password), RandomRoom(), self)
+				if err == nil {
+					defer s.close()
+					if _, more := <-s.messages(); more {
+						t.Fatal("the room is open")
+					}
+					err = s.err()
 				}
-				err = s.err()
-			}
-			var refusal *signaling.Error
-			if !errors.As(err, &refusal) || refusal.Code != signaling.CodeBroker || !strings.Contains(err.Error(), name) {
-				t.Errorf("the error is %v", err)
-			}
+				var refusal *signaling.Error
+				if !errors.As(err, &refusal) || refusal.Code != signaling.CodeBroker ||
+					!strings.Contains(err.Error(), name) {
+					t.Errorf("the error is %v", err)
+				}
+			})
 		})
 	}
 }

@@ -105,17 +105,15 @@ func (noLog) Info(string, ...any)  {}
 func (noLog) Warn(string, ...any)  {}
 
 // Start connects in the background, and reports the outcome to the handler.
-func Start(cfg Config) *Client {
-	if !strings.HasPrefix(cfg.URL, BrokerPrefix) {
-		return start(cfg, dial, rand.Float64)
-	}
-	broker := func(ctx context.Context, url, _ string) (socket, error) {
-		return dialBroker(ctx, dial, url, cfg.Room, cfg.Peer)
-	}
-	return start(cfg, broker, rand.Float64)
-}
+func Start(cfg Config) *Client { return start(cfg, dial, rand.Float64) }
 
 func start(cfg Config, dial dialFunc, random func() float64) *Client {
+	if strings.HasPrefix(cfg.URL, BrokerPrefix) {
+		direct := dial
+		dial = func(ctx context.Context, url, _ string) (socket, error) {
+			return dialBroker(ctx, direct, url, cfg.Room, cfg.Peer)
+		}
+	}
 	if cfg.ICE == nil {
 		cfg.ICE = func([]signaling.ICEServer) {}
 	}

@@ -35,7 +35,11 @@ type nativeSocket struct {
 
 // dial opens a WebSocket. The subprotocol is either a hello (see signaling.Hello) or mqttProtocol.
 func dial(ctx context.Context, url, protocol string) (socket, error) {
-	dialer := websocket.Dialer{Proxy: http.ProxyFromEnvironment, Subprotocols: []string{protocol}}
+	return dialWith(ctx, websocket.Dialer{Proxy: http.ProxyFromEnvironment}, url, protocol)
+}
+
+func dialWith(ctx context.Context, dialer websocket.Dialer, url, protocol string) (socket, error) {
+	dialer.Subprotocols = []string{protocol}
 	ws, answer, err := dialer.DialContext(ctx, url, nil)
 	if errors.Is(err, websocket.ErrBadHandshake) && answer != nil {
 		if answer.StatusCode == http.StatusServiceUnavailable {

@@ -11,13 +11,16 @@ import (
 	"net/http/httptest"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/gorilla/websocket"
 
 	"tabraft/raft/testkit/must"
 	"tabraft/signaling"
+	"tabraft/signaling/internal/memnet"
 )
 
 // waitTimeout bounds the wait for an event that, in a passing test, is immediate or takes a few retries.
@@ -69,29 +72,43 @@ func (e events) either(t *testing.T, wants ...string) string {
 	}
 }
 
-// serveAt runs a signaling server on the address until stop is called.
-func serveAt(t *testing.T, addr string) (actual string, stop func()) {
+// network connects native clients to one server in memory, so that their timeouts run in virtual time.
+type network struct {
+	listener atomic.Pointer[memnet.Listener] // of the latest server
+}
+
+const signalURL = "ws://localhost" + signaling.Path
+
+// serve starts an HTTP server, which takes the place of any earlier one.
+func (n *network) serve(handler http.Handler) *http.Server {
+	listener, server := memnet.Listen(), &http.Server{Handler: handler}
+	n.listener.Store(listener)
+	go server.Serve(listener)
+	return server
+}
+
+// serveSignaling runs a signaling server until stop is called.
+func (n *network) serveSignaling(t *testing.T) (stop func()) {
 	t.Helper()
 	signals, err := signaling.New(signaling.Config{})
 	must.Succeed(t, err)
-	listener, err := net.Listen("tcp", addr)
-	must.Succeed(t, err)
-	server := &http.Server{Handler: signals}
-	go server.Serve(listener)
-	stop = func() {
-		ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
-		defer cancel()
-		if err := errors.Join(server.Close(), signals.Shutdown(ctx)); err != nil {
+	server := n.serve(signals)
+	return func() {
+		if err := errors.Join(server.Close(), signals.Shutdown(t.Context())); err != nil {
 			t.Error(err)
 		}
 	}
-	return listener.Addr().String(), stop
 }
 
-func startClient(t *testing.T, url string, room Room, peer signaling.Peer) (*Client, events) {
-	t.Helper()
+func (n *network) dial(ctx context.Context, url, protocol string) (socket, error) {
+	return dialWith(ctx, websocket.Dialer{NetDialContext: n.listener.Load().Dial}, url, protocol)
+}
+
+// startClient runs a client until the test ends. It replaces the configuration's handler.
+func (n *network) startClient(t *testing.T, cfg Config) (*Client, events) {
 	e := make(events, 1000)
-	c := Start(Config{URL: url, Room: room, Peer: peer, Handler: e})
+	cfg.Handler = e
+	c := start(cfg, n.dial, func() float64 { return 0.5 })
 	t.Cleanup(func() {
 		c.Close()
 		<-c.Done()
@@ -99,64 +116,66 @@ func startClient(t *testing.T, url string, room Room, peer signaling.Peer) (*Cli
 	return c, e
 }
 
-// When the server restarts on the same port, two clients automatically find each other again.
+// When the server restarts, two clients automatically find each other again.
 func TestServerRestart(t *testing.T) {
-	addr, stop := serveAt(t, "127.0.0.1:0")
-	url := "ws://" + addr + signaling.Path
-	room := RandomRoom()
-	a, heardA := startClient(t, url, room, alicePeer)
-	heardA.expect(t, "welcome 0")
-	b, heardB := startClient(t, url, room, bobPeer)
-	heardB.expect(t, "welcome 1")
-	heardA.expect(t, "joined "+bob)
-	must.Succeed(t, a.Send(bob, []byte("offer")))
-	heardB.expect(t, "signal "+alice+" offer")
-	must.Succeed(t, b.Send(alice, make([]byte, MaxPayload)))
-	heardA.expect(t, "signal "+bob+" "+string(make([]byte, MaxPayload)))
-
-	stop()
-	heardA.expect(t, "lost")
-	heardB.expect(t, "lost")
-	if err := a.Send(bob, nil); !errors.Is(err, ErrNotConnected) {
-		t.Error(err)
-	}
-	_, stop = serveAt(t, addr)
-	defer stop()
-	a.Retry()
-	b.Retry()
-	// Either client may reconnect first, because both also retry on their own.
-	if heardA.either(t, "welcome 0", "welcome 1") == "welcome 0" {
+	synctest.Test(t, func(t *testing.T) {
+		n, room := &network{}, RandomRoom()
+		stop := n.serveSignaling(t)
+		a, heardA := n.startClient(t, Config{URL: signalURL, Room: room, Peer: alicePeer})
+		heardA.expect(t, "welcome 0")
+		b, heardB := n.startClient(t, Config{URL: signalURL, Room: room, Peer: bobPeer})
 		heardB.expect(t, "welcome 1")
 		heardA.expect(t, "joined "+bob)
-	} else {
-		heardB.expect(t, "welcome 0")
-		heardB.expect(t, "joined "+alice)
-	}
-	must.Succeed(t, b.Send(alice, []byte("again")))
-	heardA.expect(t, "signal "+bob+" again")
-	b.Close()
-	heardA.expect(t, "left "+bob)
+		must.Succeed(t, a.Send(bob, []byte("offer")))
+		heardB.expect(t, "signal "+alice+" offer")
+		must.Succeed(t, b.Send(alice, make([]byte, MaxPayload)))
+		heardA.expect(t, "signal "+bob+" "+string(make([]byte, MaxPayload)))
+
+		stop()
+		heardA.expect(t, "lost")
+		heardB.expect(t, "lost")
+		if err := a.Send(bob, nil); !errors.Is(err, ErrNotConnected) {
+			t.Error(err)
+		}
+		stop = n.serveSignaling(t)
+		defer stop()
+		a.Retry()
+		b.Retry()
+		// Either client may reconnect first, because both also retry on their own.
+		if heardA.either(t, "welcome 0", "welcome 1") == "welcome 0" {
+			heardB.expect(t, "welcome 1")
+			heardA.expect(t, "joined "+bob)
+		} else {
+			heardB.expect(t, "welcome 0")
+			heardB.expect(t, "joined "+alice)
+		}
+		must.Succeed(t, b.Send(alice, []byte("again")))
+		heardA.expect(t, "signal "+bob+" again")
+		b.Close()
+		heardA.expect(t, "left "+bob)
+	})
 }
 
 // A client that knows the token but not the key can join the room, but cannot send a valid signal.
 func TestTokenAloneCannotSignal(t *testing.T) {
-	addr, stop := serveAt(t, "127.0.0.1:0")
-	defer stop()
-	url := "ws://" + addr + signaling.Path
-	_, heardA := startClient(t, url, golden, alicePeer)
-	heardA.expect(t, "welcome 0")
+	synctest.Test(t, func(t *testing.T) {
+		n := &network{}
+		stop := n.serveSignaling(t)
+		defer stop()
+		_, heardA := n.startClient(t, Config{URL: signalURL, Room: golden, Peer: alicePeer})
+		heardA.expect(t, "welcome 0")
 
-	dialer := websocket.Dialer{Subprotocols: []string{signaling.Hello(golden.Token(), bobPeer)}}
-	ws, _, err := dialer.Dial(url, nil)
-	must.Succeed(t, err)
-	defer ws.Close()
-	other, _ := NewRoom(golden.Name)
-	forged, _ := other.Encrypt(bob, bobInc, alice, []byte("forged"))
-	m := signaling.Message{Type: signaling.TypeSignal, To: alice, Payload: forged}
-	must.Succeed(t, ws.WriteMessage(websocket.TextMessage, m.Encode()))
-	heardA.expect(t, "joined "+bob)
-	ws.Close()
-	heardA.expect(t, "left "+bob) // the forged signal was not delivered before this event
+		intruder, err := n.dial(t.Context(), signalURL, signaling.Hello(golden.Token(), bobPeer))
+		must.Succeed(t, err)
+		defer intruder.close()
+		other, _ := NewRoom(golden.Name)
+		forged, _ := other.Encrypt(bob, bobInc, alice, []byte("forged"))
+		m := signaling.Message{Type: signaling.TypeSignal, To: alice, Payload: forged}
+		must.Succeed(t, intruder.write(m.Encode()))
+		heardA.expect(t, "joined "+bob)
+		intruder.close()
+		heardA.expect(t, "left "+bob) // the forged signal was not delivered before this event
+	})
 }
 
 // Dial errors say what is wrong.
@@ -165,12 +184,15 @@ func TestDialErrors(t *testing.T) {
 	defer notUs.Close()
 	full := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }))
 	defer full.Close()
-	closed := httptest.NewServer(nil)
-	closed.Close()
+	// Nothing listens on an outgoing connection's port, and no other process takes it while the connection is open.
+	outgoing, err := net.Dial("tcp", full.Listener.Addr().String())
+	must.Succeed(t, err)
+	defer outgoing.Close()
+	closed := "http://" + outgoing.LocalAddr().String()
 	for base, want := range map[string]string{
 		notUs.URL:  "is it a tabraft server?",
 		full.URL:   "too many connections, or is shutting down",
-		closed.URL: "refused",
+		closed:     "refused",
 		"http://[": "",
 	} {
 		_, err := dial(context.Background(), "ws"+strings.TrimPrefix(base, "http"), "hello")
