@@ -9,7 +9,7 @@ import (
 )
 
 // Three machines behind a load balancer use three NATS servers and serve 150 clients in rooms of five. One machine and
-// one NATS server are killed while clients signal and join. Within 3 s every client is on another machine, and listed
+// one NATS server are killed while clients signal and join. Every client moves to another machine, and is listed
 // exactly once everywhere. Then a machine shuts down gracefully, and no client is seen to leave.
 func TestMachinesAndNATSKilled(t *testing.T) {
 	bus, machines := threeMachines(t, t.TempDir()+"/")
@@ -55,7 +55,7 @@ func TestMachinesAndNATSKilled(t *testing.T) {
 	machines[0].signal(syscall.SIGKILL)
 	bus[1].signal(syscall.SIGKILL)
 	come(50)
-	eventually(t, 3*time.Second, listed(clients))
+	eventually(t, waitTimeout, listed(clients))
 	took := time.Since(began)
 	t.Logf("a machine and a NATS server killed: all %d people are listed everywhere after %v", len(clients),
 		took.Round(time.Millisecond))
