@@ -37,10 +37,10 @@ func TestBackupOfTheLastDirectoryRestoresTheCluster(t *testing.T) {
 	all := newMembers(t, 3)
 	startStores(all...)
 	leader, others := leaderOf(t, all...)
-	leader.proposeAll("in the snapshot ", 50, 10, func() {})
+	leader.proposeAll("in the snapshot ", 50, 10)
 	_, err := leader.Snapshot(t.Context())
 	must.Succeed(t, err)
-	leader.proposeAll("in the log ", 50, 10, func() {})
+	leader.proposeAll("in the log ", 50, 10)
 	if _, err := BackupDir(io.Discard, leader.cfg.Dir, &store{}); !errors.Is(err, wal.ErrLocked) {
 		t.Errorf("while the server runs: %v", err)
 	}
@@ -57,7 +57,7 @@ func TestBackupOfTheLastDirectoryRestoresTheCluster(t *testing.T) {
 		m.cfg.Restore = backup
 	}
 	startStores(all...)
-	all[0].proposeAll("after the restore ", 1, 10, func() {})
+	all[0].proposeAll("after the restore ", 1, 10)
 	for _, m := range all {
 		m.wantOnce(101)
 	}

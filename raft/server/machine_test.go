@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -80,51 +81,84 @@ func startStores(all ...*member) {
 	}
 }
 
-// proposeAll concurrently proposes count commands of about size bytes each. When the first result arrives, it calls the
-// callback meanwhile.
-func (m *member) proposeAll(name string, count, size int, meanwhile func()) {
+// mayBeFromLoad reports whether a busy computer can cause a command's error.
+func mayBeFromLoad(err error) bool {
+	if errors.Is(err, node.ErrUncertain) {
+		return !strings.Contains(err.Error(), "the leader's answer was lost") // that command had no session
+	}
+	return errors.Is(err, node.ErrNoLeader) || errors.Is(err, node.ErrOverloaded)
+}
+
+// tryAll concurrently proposes count commands of about size bytes each, and returns those that succeeded. The others
+// may fail only from load. When the first result arrives, tryAll calls the callback meanwhile.
+func (m *member) tryAll(name string, count, size int, meanwhile func()) []string {
 	var all sync.WaitGroup
 	var first sync.Once
+	succeeded := make([]string, count)
 	for i := range count {
 		all.Go(func() {
 			command := fmt.Append(nil, name, i, strings.Repeat(" ", size))
 			r, err := m.Propose(m.t.Context(), command)
-			if err != nil || !bytes.Equal(r.Value, bytes.Repeat(command, 2)) {
+			if err == nil && bytes.Equal(r.Value, bytes.Repeat(command, 2)) {
+				succeeded[i] = string(command)
+			} else if !mayBeFromLoad(err) {
 				m.t.Errorf("%.20q has a result of %d bytes, %v", command, len(r.Value), err)
 			}
 			first.Do(meanwhile)
 		})
 	}
 	all.Wait()
+	return slices.DeleteFunc(succeeded, func(command string) bool { return command == "" })
+}
+
+// proposeAll is like tryAll, but every command must succeed.
+func (m *member) proposeAll(name string, count, size int) {
+	m.t.Helper()
+	if n := len(m.tryAll(name, count, size, func() {})); n != count {
+		m.t.Errorf("%q: only %d of %d commands succeeded", name, n, count)
+	}
+}
+
+// appliedOnce returns the state of the store, and checks that no command was applied twice.
+func (m *member) appliedOnce() (values map[string]int) {
+	m.t.Helper()
+	fixture.Eventually(m.t, "a read is answered", func() bool {
+		return m.View(func() { values = maps.Clone(m.cfg.Machine.(*store).values) }) == nil
+	})
+	for command, times := range values {
+		if times != 1 {
+			m.t.Fatalf("server %d has applied %.20q %d times", m.cfg.ID, command, times)
+		}
+	}
+	return values
 }
 
 // wantOnce checks that the expected number of commands were applied, each exactly once.
 func (m *member) wantOnce(count int) {
 	m.t.Helper()
-	var values map[string]int
-	fixture.Eventually(m.t, "a read is answered", func() bool {
-		return m.View(func() { values = maps.Clone(m.cfg.Machine.(*store).values) }) == nil
-	})
-	total := 0
-	for _, times := range values {
-		total += times
-	}
-	if len(values) != count || total != count {
-		m.t.Errorf("server %d has applied %d commands %d times, want %d", m.cfg.ID, len(values), total, count)
+	if n := len(m.appliedOnce()); n != count {
+		m.t.Errorf("server %d has applied %d commands, want %d", m.cfg.ID, n, count)
 	}
 }
 
+// On a busy computer, the election may outlast the commands' timeout. That they all succeed otherwise is checked in
+// virtual time, by TestCommandsAreAppliedOnceWhenTheLeaderStops in package node.
 func TestClosingTheLeaderRepeatsNoCommand(t *testing.T) {
 	tier.Long(t)
 	all := newMembers(t, 3)
 	startStores(all...)
-	const count = 1000
+	var succeeded []string
 	for round := range 3 {
 		leader, others := leaderOf(t, all...)
-		others[0].proposeAll(fmt.Sprint("round ", round, ": "), count, 1000, leader.stop)
+		succeeded = append(succeeded, others[0].tryAll(fmt.Sprint("round ", round, ": "), 1000, 1000, leader.stop)...)
 		startStores(leader)
 		for _, m := range all {
-			m.wantOnce((round + 1) * count)
+			applied := m.appliedOnce()
+			for _, command := range succeeded {
+				if applied[command] == 0 {
+					t.Fatalf("server %d lacks %.20q", m.cfg.ID, command)
+				}
+			}
 		}
 	}
 }
@@ -173,7 +207,7 @@ func TestStreamedStateSurvivesRestartJoinAndRestore(t *testing.T) {
 	startStores(initialMembers...)
 	_, others := leaderOf(t, initialMembers...)
 	const count = 20
-	others[0].proposeAll("large ", count, 150_000, func() {})
+	others[0].proposeAll("large ", count, 150_000)
 	for _, m := range initialMembers {
 		m.wantOnce(count)
 		_, err := m.Snapshot(t.Context())
@@ -235,7 +269,7 @@ func TestCommandsDuringASnapshotSurviveARestart(t *testing.T) {
 	go func() { index, _ := m.Snapshot(t.Context()); taken <- index }()
 	<-machine.captured
 	for round := range 2 { // more entries than one call of Prepare writes
-		m.proposeAll(fmt.Sprint("during ", round, ": "), 40, 150_000, func() {})
+		m.proposeAll(fmt.Sprint("during ", round, ": "), 40, 150_000)
 	}
 	machine.resume <- struct{}{}
 	if <-taken == 0 {
