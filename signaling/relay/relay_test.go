@@ -69,8 +69,11 @@ func dial(t *testing.T, network, server, room string) *turnclient.Client {
 	}
 	t.Cleanup(func() { conn.Close() })
 	user, password := signaling.Credential(secret, room, time.Now().Add(time.Hour))
-	c, err := turnclient.NewClient(&turnclient.ClientConfig{STUNServerAddr: server, TURNServerAddr: server, Conn: conn,
-		Username: user, Password: password, LoggerFactory: logging.NewDefaultLoggerFactory()})
+	c, err := turnclient.NewClient(&turnclient.ClientConfig{
+		STUNServerAddr: server, TURNServerAddr: server, Conn: conn,
+		Username: user, Password: password, LoggerFactory: logging.NewDefaultLoggerFactory(),
+		RTO: timeout, // by default, the client gives up on a request after 8 s
+	})
 	must.Succeed(t, err)
 	t.Cleanup(c.Close)
 	must.Succeed(t, c.Listen())
