@@ -14,8 +14,8 @@ import (
 
 	"github.com/gorilla/websocket"
 
+	"tabraft/raft/testkit/memnet"
 	"tabraft/raft/testkit/must"
-	"tabraft/signaling/internal/memnet"
 )
 
 // frame returns a client's frame with a payload of at most 125 bytes. Its mask is zero, so the payload is readable.

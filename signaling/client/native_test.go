@@ -18,9 +18,9 @@ import (
 
 	"github.com/gorilla/websocket"
 
+	"tabraft/raft/testkit/memnet"
 	"tabraft/raft/testkit/must"
 	"tabraft/signaling"
-	"tabraft/signaling/internal/memnet"
 )
 
 // waitTimeout bounds the wait for an event that, in a passing test, is immediate or takes a few retries.

@@ -14,12 +14,13 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/testkit/memnet"
 )
 
 func TestRepeatedFailureIsLoggedOncePerMinute(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
-		s := &memoryNetwork{houses: map[string]*memoryListener{}}
+		s := &memoryNetwork{houses: map[string]*memnet.Listener{}}
 		servers := map[raft.ID]string{1: "localhost:1"}
 		transport := newTransport(Config{
 			ID: 1, Servers: servers, TLS: certificate(t), Logger: slog.New(slog.NewTextHandler(&out, nil)),

@@ -21,6 +21,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/node"
+	"tabraft/raft/testkit/memnet"
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 	"tabraft/raft/wire"
@@ -55,28 +56,12 @@ func certificate(t *testing.T) *tls.Config {
 // memoryNetwork connects transports in memory, by their listeners' addresses.
 type memoryNetwork struct {
 	mu     sync.Mutex
-	houses map[string]*memoryListener
+	houses map[string]*memnet.Listener
 	pipes  []net.Conn
 }
 
-type memoryListener struct {
-	guests chan net.Conn
-	closed chan struct{}
-}
-
-func (h *memoryListener) Accept() (net.Conn, error) {
-	select {
-	case c := <-h.guests:
-		return c, nil
-	case <-h.closed:
-		return nil, net.ErrClosed
-	}
-}
-func (h *memoryListener) Close() error   { close(h.closed); return nil }
-func (h *memoryListener) Addr() net.Addr { return &net.TCPAddr{} }
-
 func (s *memoryNetwork) listen(address string) net.Listener {
-	h := &memoryListener{make(chan net.Conn), make(chan struct{})}
+	h := memnet.Listen()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.houses[address] = h
@@ -90,14 +75,12 @@ func (s *memoryNetwork) dial(ctx context.Context, address string) (net.Conn, err
 	if h == nil {
 		return nil, errors.New("nobody listens")
 	}
-	a, b := net.Pipe()
-	select {
-	case h.guests <- b:
-		s.pipes = append(s.pipes, a)
-		return a, nil
-	case <-h.closed:
-		return nil, errors.New("nobody listens any more")
+	conn, err := h.Dial(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
 	}
+	s.pipes = append(s.pipes, conn)
+	return conn, nil
 }
 
 // lastCommandMachine is a state machine that keeps only the last command.
@@ -159,7 +142,7 @@ func TestClusterOverSockets(t *testing.T) {
 
 // three starts three servers that know one another.
 func three(t *testing.T) (*memoryNetwork, []*Transport, []*node.Node) {
-	secure, town := certificate(t), &memoryNetwork{houses: map[string]*memoryListener{}}
+	secure, town := certificate(t), &memoryNetwork{houses: map[string]*memnet.Listener{}}
 	addresses := map[raft.ID]string{1: "localhost:1", 2: "localhost:2", 3: "localhost:3"}
 	var all []*Transport
 	var nodes []*node.Node
