@@ -91,8 +91,11 @@ func TestClientsAreToldTheDefaultPortOfTheirScheme(t *testing.T) {
 // A client that is alone in its room gets no TURN password. It gets one just before it learns of its first peer, and a
 // new password before the old one expires.
 func TestTURNPasswordsForClientsInARoom(t *testing.T) {
-	_, web := start(t, Config{ICE: []string{"stun:h:1"}, Secret: "north",
-		STUNPort: 3478, Relay: true, Limits: Limits{CredentialTTL: 2 * time.Second, PingInterval: PingInterval}})
+	limits := Limits{
+		CredentialTTL: 2 * time.Second,
+		PingInterval:  PingInterval, // also sets how often the server looks for credentials to renew
+	}
+	_, web := start(t, Config{ICE: []string{"stun:h:1"}, Secret: "north", STUNPort: 3478, Relay: true, Limits: limits})
 	port := web.Listener.Addr().(*net.TCPAddr).Port
 	first := connect(t, web, Hello(tokenA, peer(1, 1)))
 	plain := fmt.Sprintf("[stun:h:1 stun:127.0.0.1:3478 stun:127.0.0.1:%d]", port)

@@ -99,9 +99,12 @@ func (m *member) tryAll(name string, count, size int, meanwhile func()) []string
 		all.Go(func() {
 			command := fmt.Append(nil, name, i, strings.Repeat(" ", size))
 			r, err := m.Propose(m.t.Context(), command)
-			if err == nil && bytes.Equal(r.Value, bytes.Repeat(command, 2)) {
+			switch {
+			case err == nil && bytes.Equal(r.Value, bytes.Repeat(command, 2)):
 				succeeded[i] = string(command)
-			} else if !mayBeFromLoad(err) {
+			case mayBeFromLoad(err):
+				m.t.Logf("%.20q: %v", command, err)
+			default:
 				m.t.Errorf("%.20q has a result of %d bytes, %v", command, len(r.Value), err)
 			}
 			first.Do(meanwhile)
@@ -147,10 +150,12 @@ func TestClosingTheLeaderRepeatsNoCommand(t *testing.T) {
 	tier.Long(t)
 	all := newMembers(t, 3)
 	startStores(all...)
+	const count, size = 1000, 1000
 	var succeeded []string
 	for round := range 3 {
 		leader, others := leaderOf(t, all...)
-		succeeded = append(succeeded, others[0].tryAll(fmt.Sprint("round ", round, ": "), 1000, 1000, leader.stop)...)
+		inThisRound := others[0].tryAll(fmt.Sprint("round ", round, ": "), count, size, leader.stop)
+		succeeded = append(succeeded, inThisRound...)
 		startStores(leader)
 		for _, m := range all {
 			applied := m.appliedOnce()

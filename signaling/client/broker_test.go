@@ -20,7 +20,7 @@ import (
 
 // broker is a small MQTT broker. signaling/e2e tests with real ones.
 type broker struct {
-	network
+	network  network
 	address  string
 	password string
 	dropsAll bool // if set, the broker forwards no messages
@@ -137,7 +137,7 @@ func (b *broker) pass(message []byte) {
 // enter joins a room through the broker.
 func (b *broker) enter(t *testing.T, room Room, number int) (*Client, events) {
 	id := fmt.Sprintf("%016x", number)
-	return b.startClient(t, Config{
+	return b.network.startClient(t, Config{
 		URL: fmt.Sprintf(b.address, b.password), Room: room,
 		Peer: signaling.Peer{ID: id, Incarnation: id, Kind: signaling.KindTab},
 		ICE: func(servers []signaling.ICEServer) {
@@ -185,7 +185,8 @@ func TestBrokerRefuses(t *testing.T) {
 				b := newBroker(t)
 				change(b)
 				self := signaling.Peer{ID: "0000000000000001", Incarnation: "0000000000000001", Kind: signaling.KindTab}
-				s, err := dialBroker(t.Context(), b.dial, fmt.Sprintf(b.address, b.password), RandomRoom(), self)
+				address := fmt.Sprintf(b.address, b.password)
+				s, err := dialBroker(t.Context(), b.network.dial, address, RandomRoom(), self)
 				if err == nil {
 					defer s.close()
 					if _, more := <-s.messages(); more {
