@@ -38,7 +38,7 @@ var groups = []group{
 	{"lab", func(t test) bool {
 		hasOwnGroup := isOfMutants(t) || isOfGapSearch(t)
 		return t.tier == "nightly" && isOfLab(t) && !hasOwnGroup || slices.Contains(longLabTests, t.name)
-	}, thenMake("test-pages", "RUN=class/simulation", "ROUNDS=30")},
+	}, searchLab},
 	{"browsers", func(t test) bool { return isBrowserSearch(t) && !isOfApplication(t) }, searchBrowsers},
 	{"browser-apps", func(t test) bool { return isBrowserSearch(t) && isOfApplication(t) }, searchBrowsers},
 	{"release", isOfRelease, installAndDeploy},
@@ -91,6 +91,8 @@ func isOfGuards(t test) bool { return path.Dir(t.file) == "raft/internal/mutatio
 
 func isOfMutants(t test) bool { return path.Dir(t.file) == "raft/lab/tool/mutants" }
 
+func isOfManual(t test) bool { return path.Dir(t.file) == "www/docs" }
+
 func isOfGapSearch(t test) bool { return t.file == "raft/lab/tool/gaps/search_test.go" }
 
 func isOfRelease(t test) bool {
@@ -139,6 +141,16 @@ func thenMake(args ...string) func(*testRun, []test) error {
 		}
 		return r.with("SEED="+r.seed, "FIRST="+r.seed+"0000").check("make", args...)
 	}
+}
+
+func searchLab(r *testRun, tests []test) error {
+	// The manual's tests compile the command, whose grader copies pages of the site into its results.
+	if slices.ContainsFunc(tests, isOfManual) {
+		if err := r.build(r.anySite()); err != nil {
+			return err
+		}
+	}
+	return thenMake("test-pages", "RUN=class/simulation", "ROUNDS=30")(r, tests)
 }
 
 func searchBrowsers(r *testRun, tests []test) error {
