@@ -55,7 +55,7 @@ func newScenario() *scenario {
 
 func (p *scenario) save(server int) {
 	time.Sleep(time.Millisecond)
-	p.Saved(server, 1, []byte(time.Now().String()), nil)
+	p.Saved(server, p.incarnation, []byte(time.Now().String()), nil)
 }
 
 // rpc simulates an RPC that is delivered and answered. Unless p.lazy is set, the receiver persists its state before it
@@ -312,6 +312,30 @@ func TestDoubleVoteExplainsTwoLeaders(t *testing.T) {
 			t.Errorf("%+v, also %+v", e.Finding, e.Also)
 		}
 	})
+}
+
+func TestReportSaysOnWhichSideOfARestartALeaderVoted(t *testing.T) {
+	lead := func(p *scenario) {
+		p.elect(0, 1)
+		p.GetStateReturned(0, p.incarnation, 1, true)
+	}
+	vote := func(p *scenario) { p.rpc(2, 0, "RequestVote", voteArgs{1, 2, 0, 0}, &voteReply{1, true}) }
+	for want, steps := range map[string][2]func(*scenario){
+		"before a restart": {vote, lead},
+		"after a restart":  {lead, vote},
+	} {
+		inScenario(t, func(t *testing.T, p *scenario) {
+			steps[0](p)
+			for server := range 3 {
+				p.restart(server)
+			}
+			p.incarnation++
+			steps[1](p)
+			if f := p.Explain(RuleBroken).Finding; f == nil || f.Rule != TermNotSaved || !strings.HasSuffix(f.Text, want) {
+				t.Errorf("want a vote %s, but the finding is %+v", want, f)
+			}
+		})
+	}
 }
 
 // Many consecutive applied entries take one row of the diagram.
