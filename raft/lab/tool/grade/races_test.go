@@ -84,6 +84,19 @@ func TestRacesCountInTheCoursesOwnTests(t *testing.T) {
 	}
 }
 
+func TestJUnitNamesARaceThatCostsPoints(t *testing.T) {
+	p := parsePoints(t, nil, "races count\nTestReElection 1")
+	const found = "data race on rf.log: written at raft.go:1, read at raft.go:2"
+	passed := &Test{ID: "ReElection2A", Runs: 1, Passed: 1, RaceCheck: &RaceCheck{Race: found}}
+	m := &Scorecard{Tests: p.tests([]*Test{passed})}
+	p.score(m)
+	text, err := JUnit([]*Scorecard{m})
+	must.Succeed(t, err)
+	if !strings.Contains(string(text), `<failure message="`+found+`"`) {
+		t.Errorf("junit.xml is\n%s", text)
+	}
+}
+
 func TestLimitsOnHelpApplyToTheNoteAboutRaces(t *testing.T) {
 	p := parsePoints(t, nil, "races count\nTestReElection 1")
 	const found = "data race on rf.log: written at raft.go:1, read at raft.go:2"
