@@ -26,17 +26,17 @@ func startFoxRoom(t testing.TB) *firefoxRoom {
 	return r
 }
 
-// checkConsole fails the test if a tab's console has an error or a warning. An attempt to reach the signaling server
-// may be abandoned, but every open tab must then succeed with a later one. ICE fails if a peer is killed or closed
-// while it connects, so tests show by their commits that the other peers are connected.
-func (r *firefoxRoom) checkConsole() {
+// checkConsole fails the test if a tab's console has an error or a warning that contains none of the accepted texts. An
+// attempt to reach the signaling server may be abandoned, but every open tab must then succeed with a later one.
+func (r *firefoxRoom) checkConsole(accepted ...string) {
 	r.t.Helper()
 	waitState(r.t, "a connection to the signaling server", rejoinTimeout,
 		func(s State) bool { return s.Signaling == "connected" }, r.live()...)
 	for _, tb := range r.tabs {
 		for _, m := range tb.messages() {
 			isComplaint := m.Level == "error" || m.Level == "warn"
-			if isComplaint && !r.isAbandonedHandshake(m.Text) && !strings.Contains(m.Text, "WebRTC: ICE failed") {
+			isAccepted := slices.ContainsFunc(accepted, func(s string) bool { return strings.Contains(m.Text, s) })
+			if isComplaint && !isAccepted && !r.isAbandonedHandshake(m.Text) {
 				r.t.Errorf("%v: %v", tb, m)
 			} else {
 				r.t.Logf("%v: %v", tb, m)
@@ -68,7 +68,8 @@ func TestFirefoxThreeTabs(t *testing.T) {
 	r.checkBrowserLog()
 	takeSteps(t, &r.cluster, tabs)
 	r.delayHandshake(tabs[0])
-	r.checkConsole()
+	// The steps kill and close tabs, possibly while they connect. Their commits show that the others are connected.
+	r.checkConsole("WebRTC: ICE failed")
 }
 
 // delayHandshake suspends the signaling server until a tab has given up an attempt to connect, as it can on a busy
