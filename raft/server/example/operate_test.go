@@ -19,25 +19,37 @@ import (
 
 // operate_test.go: follows the manual's rules for a program's second version, and for probes.
 
-const (
-	// firstVersion reserves the prefix "!" for later commands.
-	firstVersion = `if strings.HasPrefix(name, "!") { panic("unknown command") }`
+// A version has the statements that it adds to the example's Apply and Restore, and its further declarations.
+type version struct{ apply, restore, declarations string }
+
+var (
+	// firstVersion reserves the prefix "!" for later commands, and the name "version" for later snapshots.
+	firstVersion = version{
+		apply:   `if strings.HasPrefix(name, "!") { panic("unknown command") }`,
+		restore: `if strings.Contains(string(data), "\"version\":") { return fmt.Errorf("the snapshot is too new") }`,
+	}
 	// secondVersion has a command that releases a name.
-	secondVersion = `if released, ok := strings.CutPrefix(name, "!"); ok { delete(o, released); return nil }`
-	upgrader      = `func (o owners) Upgrade(version uint8) error { o["version"] = fmt.Sprint(version); return nil }`
-	upgradeRoute  = `http.HandleFunc("GET /upgrade", func(http.ResponseWriter, *http.Request) { s.Upgrade(2) })`
+	secondVersion = version{
+		apply:        `if released, ok := strings.CutPrefix(name, "!"); ok { delete(o, released); return nil }`,
+		declarations: `func (o owners) Upgrade(version uint8) error { o["version"] = fmt.Sprint(version); return nil }`,
+	}
 )
 
-// buildVersion builds the example with a further statement in Apply, further declarations, and the route /upgrade.
-func buildVersion(t *testing.T, statement, declarations string) (program string) {
-	const inApply, inMain = `if o[name] == "" {`, `http.HandleFunc("GET /backup"`
-	source := strings.NewReplacer(inApply, statement+"\n"+inApply, inMain, upgradeRoute+"\n"+inMain).
-		Replace(doctest.Read(t, "raft/server/example/main.go"))
+// build builds this version of the example, with the further route /upgrade.
+func (v version) build(t *testing.T) (program string) {
+	const inApply, inRestore, inMain = `if o[name] == "" {`, `clear(o)`, `http.HandleFunc("GET /backup"`
+	const route = `http.HandleFunc("GET /upgrade", func(http.ResponseWriter, *http.Request) { s.Upgrade(2) })`
+	additions := strings.NewReplacer(
+		inApply, v.apply+"\n"+inApply,
+		inRestore, v.restore+"\n"+inRestore,
+		inMain, route+"\n"+inMain,
+	)
+	source := additions.Replace(doctest.Read(t, "raft/server/example/main.go"))
 	dir := t.TempDir()
 	edited, overlay := filepath.Join(dir, "main.go"), filepath.Join(dir, "overlay.json")
 	replacements, err := json.Marshal(map[string]any{"Replace": map[string]string{"main.go": edited}})
 	must.Succeed(t, err)
-	must.Succeed(t, os.WriteFile(edited, []byte(source+declarations), 0o600))
+	must.Succeed(t, os.WriteFile(edited, []byte(source+v.declarations), 0o600))
 	must.Succeed(t, os.WriteFile(overlay, replacements, 0o600))
 	program = filepath.Join(dir, "names.exe")
 	if out, err := exec.Command("go", "build", "-overlay", overlay, "-o", program).CombinedOutput(); err != nil {
@@ -96,7 +108,7 @@ func (c *cluster) send(method string, id int, path string) {
 
 func TestSecondVersionOfTheStateMachine(t *testing.T) {
 	tier.Lab(t)
-	first, second := buildVersion(t, firstVersion, ""), buildVersion(t, secondVersion, upgrader)
+	first, second := firstVersion.build(t), secondVersion.build(t)
 
 	t.Run("an old server stops at a new command, and agrees after its upgrade", func(t *testing.T) {
 		c := startWithBlue(t, first)
@@ -109,7 +121,7 @@ func TestSecondVersionOfTheStateMachine(t *testing.T) {
 		}
 	})
 
-	t.Run("an old server stops at Upgrade, and resumes after its upgrade", func(t *testing.T) {
+	t.Run("an old server stops at Upgrade or its snapshot, and resumes after its upgrade", func(t *testing.T) {
 		c := startWithBlue(t, first)
 		c.upgrade(second, 1, 2)
 		c.waitForExit(3, func() {
@@ -120,6 +132,20 @@ func TestSecondVersionOfTheStateMachine(t *testing.T) {
 		c.start(3, 3, "-join")
 		c.want(3, "version", "2")
 		c.want(3, "blue", "Mia")
+
+		// In a backup, a snapshot has replaced that entry.
+		backup := filepath.Join(t.TempDir(), "backup")
+		must.Succeed(t, os.WriteFile(backup, []byte(c.request(3, "/backup", nil)), 0o600))
+		restored := newCluster(t, 3)
+		for i, program := range []string{second, second, first} {
+			restored.program = program
+			restored.start(i+1, 3, "-restore", backup)
+		}
+		restored.waitForExit(3, func() {})
+		restored.program = second
+		restored.start(3, 3, "-restore", backup)
+		restored.want(3, "version", "2")
+		restored.want(3, "blue", "Mia")
 	})
 
 	t.Run("a corrected program recovers from a command that panics everywhere", func(t *testing.T) {
