@@ -51,7 +51,8 @@ type StateMachine interface {
 // Upgrader is a StateMachine whose commands have several versions. It begins with version 1.
 type Upgrader interface {
 	// Upgrade is called when the cluster has decided that commands of a version may follow. That decision is a log
-	// entry, like a command, so snapshots must include the version. After an error the server stops.
+	// entry, like a command, so snapshots must include the version. Each call of Node.Upgrade appends another entry, so
+	// the version may be the current one. After an error the server stops.
 	Upgrade(version uint8) error
 }
 
