@@ -4,11 +4,14 @@ package e2e
 
 import (
 	"fmt"
+	"net/http"
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
+	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/network"
 
 	"tabraft/raft/testkit/doctest"
@@ -19,7 +22,17 @@ func TestPeopleComeAndGoInTheRouterGuide(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	app := newGuideApp(t)
-	page := app.serve(buildWithVite(app.project, "/"))
+	built := buildWithVite(app.project, "/")
+	var isMissing atomic.Bool
+	page := app.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if isMissing.Load() && strings.HasSuffix(r.URL.Path, ".wasm") {
+			w.Header().Set("Cache-Control", "max-age=31536000, immutable") // as some hosts do for a whole folder
+			w.WriteHeader(http.StatusNotFound)
+			return
+		}
+		built.ServeHTTP(w, r)
+	}))
+	t.Run("the browser caches an error", func(t *testing.T) { createListAfterAnError(t, page, &isMissing) })
 	t.Run("the download fails", func(t *testing.T) { createListWithoutTheProgram(t, page, inReact) })
 	t.Run("people come and go", func(t *testing.T) { holdMeeting(t, page, inReact) })
 }
@@ -129,11 +142,8 @@ func createListWithoutTheProgram(t *testing.T, page string, f framework) {
 		mustCall(tb, network.SetBlockedURLs, network.SetBlockedURLsParams{URLPatterns: []*network.BlockPattern{pattern}})
 	}
 	f.waitForStartPage(t, tb)
-	tb.eval(`window.alert = (text) => { window.alerted = text }`, nil)
 	block(true)
-	tb.click("button")
-	waitTrue(t, tb, "an error, and a button that works", loadTimeout,
-		`/not created.*tab\.wasm/.test(window.alerted) && !document.querySelector("button").disabled`)
+	failToCreateList(t, tb)
 
 	block(false)
 	tb.click("button")
@@ -146,6 +156,28 @@ func createListWithoutTheProgram(t *testing.T, page string, f framework) {
 	if second := waitText(t, tb, "output", "#room=", loadTimeout); second == first {
 		t.Errorf("both lists have the invitation %s", first)
 	}
+}
+
+// createListAfterAnError presses "New list" while the host lacks tab.wasm, and again when it has the file.
+func createListAfterAnError(t *testing.T, page string, isMissing *atomic.Bool) {
+	tb := startBrowser(t, browserOptions{}).open(page)
+	mustCall(tb, network.ClearBrowserCache, cdp.Empty{})
+	inReact.waitForStartPage(t, tb)
+	isMissing.Store(true)
+	defer isMissing.Store(false)
+	failToCreateList(t, tb)
+
+	isMissing.Store(false)
+	tb.click("button")
+	waitText(t, tb, "output", "#room=", loadTimeout)
+}
+
+// failToCreateList presses "New list", and waits for an error that names the program.
+func failToCreateList(t *testing.T, tb *tab) {
+	tb.eval(`window.alert = (text) => { window.alerted = text }`, nil)
+	tb.click("button")
+	waitTrue(t, tb, "an error, and a button that works", loadTimeout,
+		`/not created.*tab\.wasm/.test(window.alerted) && !document.querySelector("button").disabled`)
 }
 
 // followTheGuidesTable takes an order in which a dynamic quorum would leave the only vote with a guest.

@@ -13,8 +13,7 @@ export async function loadProgram(
   after = progressDelay,
 ): Promise<WebAssembly.Module> {
   const response = await fetchFile(address);
-  if (response.headers.get("Content-Type")?.startsWith("text/html")) {
-    // Hosts of single-page applications serve their page in place of a missing file.
+  if (isPage(response)) {
     throw new Error(`${response.url}: the server answered with a page instead of the program. Is the file there?`);
   }
   if (!arrived) return WebAssembly.compileStreaming(asProgram(response));
@@ -78,9 +77,16 @@ export function newWorker(script: string): Worker {
 
 /** Fetches a file, and rejects unless the server has it. */
 export async function fetchFile(address: string): Promise<Response> {
-  const response = await fetch(address);
+  let response = await fetch(address);
+  // The browser may have cached this answer while the file was missing, as during a deployment.
+  if (!response.ok || isPage(response)) response = await fetch(address, { cache: "reload" });
   if (!response.ok) throw new Error(`${address}: the server answered ${response.status} ${response.statusText}`);
   return response;
+}
+
+/** Hosts of single-page applications serve their page in place of a missing file. */
+function isPage(response: Response): boolean {
+  return response.headers.get("Content-Type")?.startsWith("text/html") ?? false;
 }
 
 /** Reads a response, and reports the number of decompressed bytes so far to `arrived`. */
