@@ -13,6 +13,7 @@ import (
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout"
 	"tabraft/raft/lab/tool/submission"
+	"tabraft/raft/lab/tool/toolchain/gorelease"
 )
 
 // unbuilt.go: finds out why a submission does not build. Only a defect leads to 0 points. All other cases here merely
@@ -68,6 +69,8 @@ var (
 	systemOnly = regexp.MustCompile(`undefined: (syscall|unix|windows)\.|build constraints exclude all Go files`)
 )
 
+const testWithNewerGo = "run go test with that version, and enter the grade yourself"
+
 // adviseOn sets the remedy for compiler errors that other tests would not avoid, and returns their cause, or "".
 func (s *Selection) adviseOn(errors string) (cause string) {
 	switch borrowed := fileWithError(errors, s.Borrowed); {
@@ -78,7 +81,7 @@ func (s *Selection) adviseOn(errors string) (cause string) {
 		s.setFix("add that file to the submission")
 		return "it embeds a file that was not submitted"
 	case newerLanguage.MatchString(errors) && strings.Contains(errors, checkout.OtherGo):
-		s.Remedy = "run go test with that version, and enter the grade yourself"
+		s.Remedy = testWithNewerGo
 		return "it needs a newer Go version than the sandbox supports"
 	case newerLanguage.MatchString(errors):
 		s.Remedy = "grade it with -course, and with a go line in the course's go.mod that allows this"
@@ -107,7 +110,10 @@ func fileWithError(errors string, files []string) string {
 // there is a better one than the default.
 func (j *job) explainMisfit(ctx context.Context, errors string) (cause string) {
 	m, course := j.card, j.Points.Course
-	switch {
+	switch mod := j.source.Resolver().Mod; {
+	case mod != nil && mod.Go != nil && gorelease.IsNewerThanPorted("go"+mod.Go.Version):
+		m.Remedy = testWithNewerGo
+		return "it does not compile, and its go.mod names Go " + mod.Go.Version + ", which the sandbox lacks:"
 	case course != nil && !submission.NeedsImport(j.source.Files, j.source.Folder):
 		m.Remedy = "grade it without -course"
 		return "it was written for tabraft's lab, and does not compile with the course's tests:"

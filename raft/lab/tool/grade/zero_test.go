@@ -77,6 +77,9 @@ func TestBrokenRaftsGetZeroAndUnfitOnesNoGrade(t *testing.T) {
 			"[empty]", "add that package"),
 		"future": gets(checkoutWith(t).With("src/raft/more.go", "package raft\n\nfunc f() {\n\tfor range 3 {\n\t}\n}\n").
 			Replace(t, "\ngo 1.23", "\ngo 1.21"), "[empty]", "go line"),
+		"future-syntax": gets(checkoutWith(t, "\ngo 1.23", "\ngo 1.99").
+			With("src/raft/more.go", "package raft\n\nfunc f() []int { return {1} }\n"),
+			"[empty]", "names Go 1.99", "run go test with that version"),
 	})
 }
 

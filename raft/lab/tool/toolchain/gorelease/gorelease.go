@@ -65,6 +65,9 @@ func NewestPorted() string {
 	return names[len(names)-1]
 }
 
+// IsNewerThanPorted reports whether a release belongs to a later version than all ported ones.
+func IsNewerThanPorted(release string) bool { return minor(release) > minor(NewestPorted()) }
+
 // Unknown is the beginning of an UnknownError's text.
 const Unknown = "tabraft's lab does not know your Go"
 
