@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout/sample"
 	"tabraft/raft/lab/tool/toolchain"
 	"tabraft/raft/lab/tool/toolchain/gorelease"
@@ -142,6 +143,16 @@ func TestOnlyGradingSwitchesFromAGoThatIsNotPorted(t *testing.T) {
 	}
 }
 
+func TestCodeWithoutGoModGetsTheGradersLanguage(t *testing.T) {
+	tier.Lab(t)
+	useGo(t, unported(t), "local")
+	line, err := builder.GoLine(t.Context(), nil)
+	must.Succeed(t, err)
+	if !strings.HasPrefix(gorelease.NewestPorted(), "go"+line+".") {
+		t.Errorf("the go line is %s", line)
+	}
+}
+
 // A final release may differ from its release candidate.
 func TestLabSwitchesFromAKnownVersionThatItsPatchesDoNotFit(t *testing.T) {
 	tier.Lab(t)
@@ -186,7 +197,7 @@ func TestNewerGoInGoModCostsNoTests(t *testing.T) {
 		status, out, errs := lab(t, "run", "-seed", "1", "-run", "InitialElection", dir)
 		return status, out + errs
 	}
-	for _, lines := range []string{"go 1.99.0", "go 1.23\n\ntoolchain go1.99.0"} {
+	for _, lines := range []string{"go 1.99.0\n\ngodebug default=go1.99", "go 1.23\n\ntoolchain go1.99.0"} {
 		dir := sample.Checkout(t, "../..", "").Replace(t, "go 1.23", lines).Write(t)
 		if status, said := run(dir); status != exitOK || !strings.Contains(said, "the checkout's own tests, in virtual") {
 			t.Errorf("%s: status %d\n%s", lines, status, said)

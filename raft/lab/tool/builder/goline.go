@@ -9,13 +9,15 @@ import (
 	"golang.org/x/mod/modfile"
 
 	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/lab/tool/toolchain/gorelease"
 )
 
 // goline.go: a go.mod can make the go command switch to a release that the lab cannot patch. `go mod init` and `go get`
 // name the installed one, which the code rarely needs.
 
 // GoLine returns the version for the go line in a copy of a module: the one that mod names if the lab can use it, and
-// otherwise the language of the lab's own release. That is also the result without a go.mod, as with go test.
+// otherwise the language of the lab's own release. Code without a go.mod is usually old, and Go 1.28 rejects some of
+// that, such as string(i) for an int. So it gets no newer language than in the grader.
 func GoLine(ctx context.Context, mod *modfile.File) (string, error) {
 	out, err := toolchain.Output(ctx, toolchain.Command(ctx, os.TempDir(), "env", "GOVERSION"))
 	if err != nil {
@@ -26,6 +28,8 @@ func GoLine(ctx context.Context, mod *modfile.File) (string, error) {
 		if named := mod.Go.Version; version.Compare("go"+named, release) <= 0 || toolchain.CanHonor(ctx, named) {
 			return named, nil
 		}
+	} else if gorelease.IsNewerThanPorted(release) {
+		release = gorelease.NewestPorted()
 	}
 	return strings.TrimPrefix(version.Lang(release), "go"), nil
 }

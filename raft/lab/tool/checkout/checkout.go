@@ -177,7 +177,9 @@ func (p *Package) readModule(goLine string) {
 	if mod.Go != nil && mod.Go.Version != goLine {
 		p.goNote = fmt.Sprintf("%s %s, so the lab has used Go %s. If the code needs the newer one, use go test.",
 			OtherGo, mod.Go.Version, goLine)
-		_ = mod.AddGoStmt(goLine) // the version is valid
+		// Neither call can fail, because the version is valid. The default of GODEBUG may name the newer Go too.
+		_ = mod.AddGoStmt(goLine)
+		_ = mod.DropGodebug("default")
 	}
 	mod.DropToolchainStmt() // it is only a preference
 	mod.Cleanup()
