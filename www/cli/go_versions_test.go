@@ -197,7 +197,9 @@ func TestNewerGoInGoModCostsNoTests(t *testing.T) {
 		status, out, errs := lab(t, "run", "-seed", "1", "-run", "InitialElection", dir)
 		return status, out + errs
 	}
-	for _, lines := range []string{"go 1.99.0\n\ngodebug default=go1.99", "go 1.23\n\ntoolchain go1.99.0"} {
+	t.Setenv("GOTOOLCHAIN", "local")
+	laterPatch := "go " + strings.TrimPrefix(gorelease.NewestPorted(), "go") + "99"
+	for _, lines := range []string{"go 1.99.0\n\ngodebug default=go1.99", "go 1.23\n\ntoolchain go1.99.0", laterPatch} {
 		dir := sample.Checkout(t, "../..", "").Replace(t, "go 1.23", lines).Write(t)
 		if status, said := run(dir); status != exitOK || !strings.Contains(said, "the checkout's own tests, in virtual") {
 			t.Errorf("%s: status %d\n%s", lines, status, said)

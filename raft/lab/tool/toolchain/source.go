@@ -61,8 +61,9 @@ func CanHonor(ctx context.Context, version string) bool {
 	if err := WriteFiles(temp, map[string]string{"go.mod": "module m\n\ngo " + version + "\n"}); err != nil {
 		return false
 	}
-	_, err = ForRafts(ctx, temp, temp)
-	return err == nil
+	// If GOTOOLCHAIN forbids a download, the result is the installed release, although it is too old.
+	s, err := ForRafts(ctx, temp, temp)
+	return err == nil && goversion.Compare(s.release, "go"+version) >= 0
 }
 
 // RequirePorted returns an *UnknownError unless the patches for the page's compiler and the sandbox fit this release.
