@@ -27,6 +27,8 @@ func TestLabRunSaysWhoseFaultItIsIfNoTestCanStart(t *testing.T) {
 			"kvraft", "-textbook", []string{unfit, "Omit -textbook"}},
 		"a typo":           {with(start, "missing()\n"+start), "raft", "-builtin", []string{"does not compile"}},
 		"a missing method": {with(") GetState(", ") State("), "raft", "-builtin", []string{"lacks the method GetState"}},
+		"a typo and a newer go line": {with("\ngo 1.23", "\ngo 1.99", start, "missing()\n"+start),
+			"raft", "-builtin", []string{"does not compile"}},
 	} {
 		status, out, errs := lab(t, "run", c.flag, "-run", "Basic", filepath.Join(c.files.Write(t), "src", c.folder))
 		isUnfit := c.want[0] == unfit

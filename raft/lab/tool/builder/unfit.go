@@ -2,12 +2,12 @@ package builder
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"maps"
 	"os"
 	"path"
 	"slices"
-	"strings"
 
 	"tabraft/raft/lab/tool/internal/defect"
 	"tabraft/raft/lab/tool/submission"
@@ -21,11 +21,12 @@ type RefusedError struct{ Why string }
 
 func (e *RefusedError) Error() string { return e.Why }
 
-// FindDefect returns the proof that a package is broken as it was submitted, or nil. borrowed has the files that a
-// course supplies, by the folder of the submission that lacks them.
+// FindDefect returns the first error in a package as it was submitted, or nil. borrowed has the files that a course
+// supplies, by the folder of the submission that lacks them.
 func FindDefect(ctx context.Context, p submission.Package, borrowed map[string][]string) *defect.Defect {
-	goroot, err := toolchain.Output(ctx, toolchain.Command(ctx, os.TempDir(), "env", "GOROOT"))
-	if err != nil {
+	var installation defect.Installation
+	out, err := toolchain.Output(ctx, toolchain.Command(ctx, os.TempDir(), "env", "-json", "GOROOT", "GOVERSION"))
+	if err != nil || json.Unmarshal(out, &installation) != nil {
 		return nil
 	}
 	work, err := p.Import(submission.Module)
@@ -39,7 +40,7 @@ func FindDefect(ctx context.Context, p submission.Package, borrowed map[string][
 			supplied[folder] = append(slices.Clip(supplied[folder]), work.Files[name])
 		}
 	}
-	return defect.Find(strings.TrimSpace(string(goroot)), p, supplied)
+	return defect.Find(installation, p, supplied)
 }
 
 // Attribute returns the error to show for a *BuildError or a *RefusedError of the package, which says whose fault it

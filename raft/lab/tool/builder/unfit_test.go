@@ -92,7 +92,8 @@ func TestOnlyAnErrorInTheStudentsOwnCodeIsADefect(t *testing.T) {
 		},
 	} {
 		found := builder.FindDefect(t.Context(), submission.At(os.DirFS(c.files.Write(t)), c.folder), nil)
-		if (found == nil) != (c.want == "") || found != nil && !strings.Contains(found.Text, c.want) {
+		isProof := found != nil && found.NewerGo == ""
+		if isProof != (c.want != "") || isProof && !strings.Contains(found.Text, c.want) {
 			t.Errorf("%s: %+v, want %q", name, found, c.want)
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout"
 	"tabraft/raft/lab/tool/submission"
-	"tabraft/raft/lab/tool/toolchain/gorelease"
 )
 
 // unbuilt.go: finds out why a submission does not build. Only a defect leads to 0 points. All other cases here merely
@@ -24,7 +23,11 @@ func (j *job) explainBuildError(ctx context.Context, err error) {
 	m, built := j.card, &builder.BuildError{}
 	errors.As(err, &built)
 	m.Problem, m.Tests = err.Error(), nil
-	if m.explainLeftOut(j.source, built.Lines) || j.findDefect(ctx) {
+	if m.explainLeftOut(j.source, built.Lines) {
+		return
+	}
+	newerGo := j.findDefect(ctx)
+	if m.proof == hasDefect {
 		return
 	}
 	if missing := j.source.Missing(); len(missing) > 0 && j.Points.Course == nil { // a course may supply them
@@ -33,14 +36,20 @@ func (j *job) explainBuildError(ctx context.Context, err error) {
 		return
 	}
 	cause := m.adviseOn(built.Lines)
-	if cause == "" {
+	switch {
+	case cause != "":
+	case newerGo != "":
+		m.Remedy = testWithNewerGo
+		cause = "it does not compile, but its go.mod names Go " + newerGo + ", in which the code may be valid:"
+	default:
 		cause = j.explainMisfit(ctx, built.Lines)
 	}
 	m.Problem = cause + "\n" + built.Lines
 }
 
-// findDefect looks for a defect in the submission, and records it as the proof for 0 points.
-func (j *job) findDefect(ctx context.Context) (found bool) {
+// findDefect looks for a defect in the submission, and records it as the proof for 0 points. If the code may be valid
+// in the newer Go that its go.mod names, findDefect returns that version instead.
+func (j *job) findDefect(ctx context.Context) (newerGo string) {
 	var borrowed map[string][]string
 	if c := j.Points.Course; c != nil {
 		if p, err := c.withSubmission(j.source); err == nil {
@@ -50,14 +59,16 @@ func (j *job) findDefect(ctx context.Context) (found bool) {
 	m, defect := j.card, builder.FindDefect(ctx, j.source.Package, borrowed)
 	switch {
 	case defect == nil:
-		return false
+		return ""
+	case defect.NewerGo != "":
+		return defect.NewerGo
 	case defect.Compiles:
 		m.Problem = defect.Text
 	case !strings.Contains(m.Problem, defect.Message): // the compiler has stopped at another error
 		m.Problem = "the package does not compile:\n" + defect.Text + "\n\n" + m.Problem
 	}
 	m.proof = hasDefect
-	return true
+	return ""
 }
 
 var (
@@ -110,10 +121,7 @@ func fileWithError(errors string, files []string) string {
 // there is a better one than the default.
 func (j *job) explainMisfit(ctx context.Context, errors string) (cause string) {
 	m, course := j.card, j.Points.Course
-	switch mod := j.source.Resolver().Mod; {
-	case mod != nil && mod.Go != nil && gorelease.IsNewerThanPorted("go"+mod.Go.Version):
-		m.Remedy = testWithNewerGo
-		return "it does not compile, and its go.mod names Go " + mod.Go.Version + ", which the sandbox lacks:"
+	switch {
 	case course != nil && !submission.NeedsImport(j.source.Files, j.source.Folder):
 		m.Remedy = "grade it without -course"
 		return "it was written for tabraft's lab, and does not compile with the course's tests:"

@@ -80,6 +80,11 @@ func TestBrokenRaftsGetZeroAndUnfitOnesNoGrade(t *testing.T) {
 		"future-syntax": gets(checkoutWith(t, "\ngo 1.23", "\ngo 1.99").
 			With("src/raft/more.go", "package raft\n\nfunc f() []int { return {1} }\n"),
 			"[empty]", "names Go 1.99", "run go test with that version"),
+		// A newer go line changes nothing for code that does not need it.
+		"future-method": gets(checkoutWith(t, "\ngo 1.23", "\ngo 1.99", ") GetState(", ") State("),
+			"[0]", "lacks the method GetState"),
+		"future-labrpc": gets(checkoutWith(t, "\ngo 1.23", "\ngo 1.99", "rf := &Raft{", "labrpc.Trace()\n\trf := &Raft{").
+			With("src/labrpc/labrpc.go", "\nfunc Trace() {}\n"), "[empty]", "no error of its own", "-course"),
 	})
 }
 
@@ -129,6 +134,8 @@ func TestZeroNeedsProofWithACourse(t *testing.T) {
 	checkGrades(t, c, "1A 1\n", map[string]outcome{
 		"typo": gets(checkoutWith(t, "rf := &Raft{", "DPrintf(1)\n\trf := &Raft{"), "[0]", "cannot use 1"),
 		"kill": gets(checkoutWith(t, ") Kill(", ") Stop("), "[0]", "it lacks Kill"),
+		"future-kill": gets(checkoutWith(t, "\ngo 1.23", "\ngo 1.99", ") Kill(", ") Stop("),
+			"[0]", "it lacks Kill"),
 		"labrpc": gets(checkoutWith(t, "rf := &Raft{", "labrpc.Trace(DPrintf)\n\trf := &Raft{").
 			With("src/labrpc/labrpc.go", "\nfunc Trace(any) {}\n"), "[empty]", "its own version of one of your files"),
 	})

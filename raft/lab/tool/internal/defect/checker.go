@@ -33,6 +33,7 @@ type checker struct {
 	// isFromCourse is set if the code was written for a course's packages, and not for the lab's.
 	isFromCourse bool
 
+	language string // the version of Go for the student's files
 	context  build.Context
 	library  map[string]string // the lab's source files
 	fset     *token.FileSet
@@ -154,6 +155,7 @@ func (c *checker) own(folder string) *types.Package {
 		var failures []types.Error
 		config := types.Config{
 			Importer:    importer(func(at string) *types.Package { return c.imported(at, folder) }),
+			GoVersion:   c.language,
 			FakeImportC: true,
 			Error:       func(err error) { failures = append(failures, err.(types.Error)) },
 		}

@@ -33,16 +33,29 @@ type Defect struct {
 	Compiles bool
 	// Text describes the defect in one line. For a compile error, Message is the part after the position.
 	Text, Message string
+	// NewerGo is the version in go.mod, if this package does not know it. The code may be valid in that version, so the
+	// compile error is no proof.
+	NewerGo string
 }
 
-// Find returns the first defect of a Raft or a service, or nil. goroot is the folder of a Go installation. supplied has
-// the texts of files that stand in for omitted ones, by the folder of the submission to which they belong.
-func Find(goroot string, p submission.Package, supplied map[string][]string) *Defect {
-	c := newChecker(goroot, p, supplied)
-	if mod := c.resolver.Mod; mod != nil && mod.Go != nil &&
-		version.Compare(version.Lang("go"+mod.Go.Version), runtime.Version()) > 0 {
-		return nil // go/types may not know its language
-	}
+// An Installation is a copy of Go, whose standard library Find reads.
+type Installation struct {
+	Root    string `json:"GOROOT"`
+	Release string `json:"GOVERSION"`
+}
+
+// language returns the newest version of Go that both the installation and this program's go/types know.
+func (in Installation) language() string {
+	installed, _, _ := strings.Cut(in.Release, " ") // experiments may follow
+	own, _, _ := strings.Cut(runtime.Version(), " ")
+	return version.Lang(slices.MinFunc([]string{installed, own}, version.Compare))
+}
+
+// Find returns the first defect of a Raft or a service, or nil. supplied has the texts of files that stand in for
+// omitted ones, by the folder of the submission to which they belong.
+func Find(in Installation, p submission.Package, supplied map[string][]string) *Defect {
+	c := newChecker(in.Root, p, supplied)
+	c.language = in.language()
 	folders := []string{p.Folder}
 	for _, d := range p.Dependencies {
 		if d.Folder != "" {
@@ -53,6 +66,10 @@ func Find(goroot string, p submission.Package, supplied map[string][]string) *De
 		c.own(folder)
 	}
 	if c.defect != nil {
+		mod := c.resolver.Mod
+		if mod != nil && mod.Go != nil && version.Compare(version.Lang("go"+mod.Go.Version), c.language) > 0 {
+			c.defect.NewerGo = mod.Go.Version
+		}
 		return c.defect
 	}
 	for _, folder := range folders {
