@@ -38,6 +38,25 @@ func (t oldVersionTransport) Send(to raft.ID, frame []byte) bool {
 	return t.Transport.Send(to, frame)
 }
 
+// The manual therefore requires that a machine's Upgrade can be repeated.
+func TestEachUpgradeReachesTheMachines(t *testing.T) {
+	withCluster(t, func(t *testing.T, c *cluster) {
+		c.configure = func(cfg *Config) { cfg.Machine = versionedMachine{cfg.Machine.(*list)} }
+		c.three()
+		leader := c.awaitLeader()
+		for _, s := range c.servers {
+			s.Upgrade(2) // does nothing on a follower
+		}
+		leader.Upgrade(2)
+		time.Sleep(time.Second)
+		for _, s := range c.servers {
+			if got := s.machine.applied(); !slices.Equal(got, []string{"upgraded", "upgraded"}) {
+				t.Errorf("server %d has applied %q", s.id, got)
+			}
+		}
+	})
+}
+
 // A server on an old version applies no command after an upgrade entry. It catches up once its software is updated.
 func TestOldServerStopsAtUpgrade(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
