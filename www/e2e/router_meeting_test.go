@@ -23,16 +23,25 @@ func TestPeopleComeAndGoInTheRouterGuide(t *testing.T) {
 	t.Parallel()
 	app := newGuideApp(t)
 	built := buildWithVite(app.project, "/")
-	var isMissing atomic.Bool
+	var missingStatus atomic.Int64 // if not 0, the host lacks tab.wasm, and answers with this status
 	page := app.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if isMissing.Load() && strings.HasSuffix(r.URL.Path, ".wasm") {
+		if status := int(missingStatus.Load()); status != 0 && strings.HasSuffix(r.URL.Path, ".wasm") {
 			w.Header().Set("Cache-Control", "max-age=31536000, immutable") // as some hosts do for a whole folder
-			w.WriteHeader(http.StatusNotFound)
+			w.WriteHeader(status)
+			if status == http.StatusOK {
+				fmt.Fprint(w, "<!doctype html><title>Lists</title>")
+			}
 			return
 		}
 		built.ServeHTTP(w, r)
 	}))
-	t.Run("the browser caches an error", func(t *testing.T) { createListAfterAnError(t, page, &isMissing) })
+	for name, status := range map[string]int64{"an error": http.StatusNotFound, "a fallback page": http.StatusOK} {
+		t.Run("the browser caches "+name, func(t *testing.T) {
+			missingStatus.Store(status)
+			defer missingStatus.Store(0)
+			createListAfterAnError(t, page, func() { missingStatus.Store(0) })
+		})
+	}
 	t.Run("the download fails", func(t *testing.T) { createListWithoutTheProgram(t, page, inReact) })
 	t.Run("people come and go", func(t *testing.T) { holdMeeting(t, page, inReact) })
 }
@@ -158,16 +167,14 @@ func createListWithoutTheProgram(t *testing.T, page string, f framework) {
 	}
 }
 
-// createListAfterAnError presses "New list" while the host lacks tab.wasm, and again when it has the file.
-func createListAfterAnError(t *testing.T, page string, isMissing *atomic.Bool) {
+// createListAfterAnError presses "New list" while the host lacks tab.wasm, and again after deploy has added it.
+func createListAfterAnError(t *testing.T, page string, deploy func()) {
 	tb := startBrowser(t, browserOptions{}).open(page)
 	mustCall(tb, network.ClearBrowserCache, cdp.Empty{})
 	inReact.waitForStartPage(t, tb)
-	isMissing.Store(true)
-	defer isMissing.Store(false)
 	failToCreateList(t, tb)
 
-	isMissing.Store(false)
+	deploy()
 	tb.click("button")
 	waitText(t, tb, "output", "#room=", loadTimeout)
 }
