@@ -44,6 +44,15 @@ test("guests cannot write until the host returns", async (t) => {
   await write(guest, "late");
 });
 
+test("join() rejects without a quorum, and works again with one", async (t) => {
+  const room = await roomOf(t, { members: 1, quorum: "host" });
+  const [host] = room.members;
+  await room.stop(host);
+  await assert.rejects(room.join(), { code: "no-leader", message: /30 s/ });
+  await room.start(host);
+  await write(await room.join(), "admitted");
+});
+
 test("a dynamic room continues while its members leave one after another", async (t) => {
   const room = await roomOf(t, { members: 4, quorum: "dynamic" });
   const [last, ...others] = room.members;
