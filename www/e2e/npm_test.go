@@ -162,7 +162,7 @@ func TestPackageInVite(t *testing.T) {
 	}
 
 	tabs[0].eval(`join({ storage: "other", program: "/gone.wasm" }).catch((error) => error.message)`, &said)
-	if !strings.Contains(said, address+"gone.wasm") || !strings.Contains(said, "a page instead of the program") {
+	if !strings.Contains(said, address+"gone.wasm") || !strings.Contains(said, "a page instead of the file") {
 		t.Errorf("without the program join() says %q", said)
 	}
 

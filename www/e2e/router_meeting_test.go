@@ -23,27 +23,36 @@ func TestPeopleComeAndGoInTheRouterGuide(t *testing.T) {
 	t.Parallel()
 	app := newGuideApp(t)
 	built := buildWithVite(app.project, "/")
-	var missingStatus atomic.Int64 // if not 0, the host lacks tab.wasm, and answers with this status
+	var broken atomic.Pointer[http.HandlerFunc] // if set, it answers the requests for tab.wasm
 	page := app.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if status := int(missingStatus.Load()); status != 0 && strings.HasSuffix(r.URL.Path, ".wasm") {
+		if answer := broken.Load(); answer != nil && strings.HasSuffix(r.URL.Path, ".wasm") {
 			w.Header().Set("Cache-Control", "max-age=31536000, immutable") // as some hosts do for a whole folder
-			w.WriteHeader(status)
-			if status == http.StatusOK {
-				fmt.Fprint(w, "<!doctype html><title>Lists</title>")
-			}
+			answer.ServeHTTP(w, r)
 			return
 		}
 		built.ServeHTTP(w, r)
 	}))
-	for name, status := range map[string]int64{"an error": http.StatusNotFound, "a fallback page": http.StatusOK} {
+	for name, answer := range answersDuringADeployment {
 		t.Run("the browser caches "+name, func(t *testing.T) {
-			missingStatus.Store(status)
-			defer missingStatus.Store(0)
-			createListAfterAnError(t, page, func() { missingStatus.Store(0) })
+			broken.Store(&answer)
+			defer broken.Store(nil)
+			createListAfterAnError(t, page, func() { broken.Store(nil) })
 		})
 	}
 	t.Run("the download fails", func(t *testing.T) { createListWithoutTheProgram(t, page, inReact) })
 	t.Run("people come and go", func(t *testing.T) { holdMeeting(t, page, inReact) })
+}
+
+var answersDuringADeployment = map[string]http.HandlerFunc{
+	"an error":        http.NotFound,
+	"a fallback page": func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<!doctype html><p>Lists") },
+	"a part of the file": func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/wasm")
+		fmt.Fprint(w, "\x00asm")
+	},
+	"a redirect to itself": func(w http.ResponseWriter, r *http.Request) {
+		http.Redirect(w, r, r.URL.Path, http.StatusPermanentRedirect)
+	},
 }
 
 // A framework says how a test drives the guide's application.

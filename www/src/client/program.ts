@@ -7,15 +7,19 @@ export const progressDelay = 250;
  * Downloads and compiles a program. If the download takes longer than `after` milliseconds, `arrived` is called
  * repeatedly with the number of bytes received so far.
  */
-export async function loadProgram(
+export function loadProgram(
   address: string,
   arrived?: (bytes: number) => void,
   after = progressDelay,
 ): Promise<WebAssembly.Module> {
-  const response = await fetchFile(address);
-  if (isPage(response)) {
-    throw new Error(`${response.url}: the server answered with a page instead of the program. Is the file there?`);
-  }
+  return download(address, (response) => compile(response, arrived, after));
+}
+
+async function compile(
+  response: Response,
+  arrived: ((bytes: number) => void) | undefined,
+  after: number,
+): Promise<WebAssembly.Module> {
   if (!arrived) return WebAssembly.compileStreaming(asProgram(response));
   const copy = response.clone();
   // Counting the bytes slows loading by 10%, so it starts only if the download is slow.
@@ -41,7 +45,7 @@ export function asProgram(response: Response): Response {
 
 /** Concatenates the scripts at these URLs, and returns a blob URL of the result. */
 export async function loadScript(...addresses: string[]): Promise<string> {
-  const texts = await Promise.all(addresses.map(async (address) => (await fetchFile(address)).text()));
+  const texts = await Promise.all(addresses.map(loadText));
   return scriptOf(texts.join("\n"));
 }
 
@@ -75,18 +79,26 @@ export function newWorker(script: string): Worker {
   }
 }
 
-/** Fetches a file, and rejects unless the server has it. */
-export async function fetchFile(address: string): Promise<Response> {
-  let response = await fetch(address);
-  // The browser may have cached this answer while the file was missing, as during a deployment.
-  if (!response.ok || isPage(response)) response = await fetch(address, { cache: "reload" });
-  if (!response.ok) throw new Error(`${address}: the server answered ${response.status} ${response.statusText}`);
-  return response;
+/** Downloads a text file, and rejects unless the server has it. */
+export function loadText(address: string): Promise<string> {
+  return download(address, (response) => response.text());
 }
 
-/** Hosts of single-page applications serve their page in place of a missing file. */
-function isPage(response: Response): boolean {
-  return response.headers.get("Content-Type")?.startsWith("text/html") ?? false;
+/**
+ * Fetches a file and reads it. After a failure it tries once more without the browser's cache, which may have kept an
+ * error or a part of the file from a deployment.
+ */
+function download<T>(address: string, read: (response: Response) => Promise<T>): Promise<T> {
+  async function attempt(cache: RequestCache): Promise<T> {
+    const response = await fetch(address, { cache });
+    if (!response.ok) throw new Error(`${address}: the server answered ${response.status} ${response.statusText}`);
+    if (response.headers.get("Content-Type")?.startsWith("text/html")) {
+      // Hosts of single-page applications serve their page in place of a missing file.
+      throw new Error(`${address}: the server answered with a page instead of the file. Is the file there?`);
+    }
+    return read(response);
+  }
+  return attempt("default").catch(() => attempt("reload"));
 }
 
 /** Reads a response, and reports the number of decompressed bytes so far to `arrived`. */

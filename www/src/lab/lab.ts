@@ -5,7 +5,7 @@
 // and workspace/ stores the files. bugs/, exam/, report/ and room/ are separate pages.
 
 import { inClass } from "../class/entry";
-import { fetchFile, loadScript } from "../client/program";
+import { loadScript, loadText } from "../client/program";
 import { h } from "../ui/dom";
 import { linkFields } from "../ui/link";
 import { noteLab, progress } from "../ui/progress";
@@ -92,7 +92,7 @@ async function loadLanguage(reader: Reader): Promise<LanguageProgram> {
   const [script, [, program], outlines] = await Promise.all([
     loadScript(assetUrl("exec"), assetUrl("language")),
     reader.load(), // the reader uses the same program
-    fetchFile(assetUrl("outlines")).then((response) => response.text()),
+    loadText(assetUrl("outlines")),
   ]);
   return { script, program, outlines };
 }
