@@ -52,7 +52,8 @@ type StateMachine interface {
 type Upgrader interface {
 	// Upgrade is called when the cluster has decided that commands of a version may follow. That decision is a log
 	// entry, like a command, so snapshots must include the version. Each call of Node.Upgrade appends another entry, so
-	// the version may be the current one. After an error the server stops.
+	// the version may be the current one. For a version that it does not know, Upgrade must return an error. The server
+	// then stops.
 	Upgrade(version uint8) error
 }
 

@@ -25,13 +25,18 @@ type version struct{ apply, restore, declarations string }
 var (
 	// firstVersion reserves the prefix "!" for later commands, and the name "version" for later snapshots.
 	firstVersion = version{
-		apply:   `if strings.HasPrefix(name, "!") { panic("unknown command") }`,
-		restore: `if strings.Contains(string(data), "\"version\":") { return fmt.Errorf("the snapshot is too new") }`,
+		apply:        `if strings.HasPrefix(name, "!") { panic("unknown command") }`,
+		restore:      `if strings.Contains(string(data), "\"version\":") { return fmt.Errorf("the snapshot is too new") }`,
+		declarations: `func (o owners) Upgrade(version uint8) error { return fmt.Errorf("unknown version %d", version) }`,
 	}
 	// secondVersion has a command that releases a name.
 	secondVersion = version{
-		apply:        `if released, ok := strings.CutPrefix(name, "!"); ok { delete(o, released); return nil }`,
-		declarations: `func (o owners) Upgrade(version uint8) error { o["version"] = fmt.Sprint(version); return nil }`,
+		apply: `if released, ok := strings.CutPrefix(name, "!"); ok { delete(o, released); return nil }`,
+		declarations: `func (o owners) Upgrade(version uint8) error {
+			if version > 2 { return fmt.Errorf("unknown version %d", version) }
+			o["version"] = fmt.Sprint(version)
+			return nil
+		}`,
 	}
 )
 
