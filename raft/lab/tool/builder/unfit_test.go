@@ -91,8 +91,9 @@ func TestOnlyAnErrorInTheStudentsOwnCodeIsADefect(t *testing.T) {
 			services().Replace(t, "StartServerShardGrp", "StartGroup"), shards, "shardgrp.StartServerShardGrp",
 		},
 	} {
-		found := builder.FindDefect(t.Context(), submission.At(os.DirFS(c.files.Write(t)), c.folder), nil)
-		isProof := found != nil && found.NewerGo == ""
+		p := submission.At(os.DirFS(c.files.Write(t)), c.folder)
+		found, mod := builder.FindDefect(t.Context(), p, nil), p.Resolver().Mod
+		isProof := found != nil && (mod == nil || !found.MayBeValidIn(mod.Go.Version, ""))
 		if isProof != (c.want != "") || isProof && !strings.Contains(found.Text, c.want) {
 			t.Errorf("%s: %+v, want %q", name, found, c.want)
 		}

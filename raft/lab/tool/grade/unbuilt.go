@@ -10,9 +10,12 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/mod/modfile"
+
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout"
 	"tabraft/raft/lab/tool/submission"
+	"tabraft/raft/lab/tool/toolchain/gorelease"
 )
 
 // unbuilt.go: finds out why a submission does not build. Only a defect leads to 0 points. All other cases here merely
@@ -26,7 +29,7 @@ func (j *job) explainBuildError(ctx context.Context, err error) {
 	if m.explainLeftOut(j.source, built.Lines) {
 		return
 	}
-	newerGo := j.findDefect(ctx)
+	doubt := j.findDefect(ctx)
 	if m.proof == hasDefect {
 		return
 	}
@@ -38,37 +41,56 @@ func (j *job) explainBuildError(ctx context.Context, err error) {
 	cause := m.adviseOn(built.Lines)
 	switch {
 	case cause != "":
-	case newerGo != "":
-		m.Remedy = testWithNewerGo
-		cause = "it does not compile, but its go.mod names Go " + newerGo + ", in which the code may be valid:"
+	case doubt != nil:
+		m.Remedy = doubt.remedy()
+		cause = "it does not compile, but go.mod names Go " + doubt.version + ", in which the code may be valid:"
 	default:
 		cause = j.explainMisfit(ctx, built.Lines)
 	}
 	m.Problem = cause + "\n" + built.Lines
 }
 
+// A newerGo is a version in which a compile error may not occur.
+type newerGo struct {
+	version     string
+	isInstalled bool
+}
+
+func (g *newerGo) remedy() string {
+	if !g.isInstalled && gorelease.OnlyPorted.IsMetBy("go"+g.version) {
+		return "install Go " + g.version + ", and grade again"
+	}
+	return testWithNewerGo
+}
+
 // findDefect looks for a defect in the submission, and records it as the proof for 0 points. If the code may be valid
-// in the newer Go that its go.mod names, findDefect returns that version instead.
-func (j *job) findDefect(ctx context.Context) (newerGo string) {
+// in the Go that the student's or the course's go.mod names, findDefect returns that version instead.
+func (j *job) findDefect(ctx context.Context) *newerGo {
 	var borrowed map[string][]string
+	mods := []*modfile.File{j.source.Resolver().Mod}
 	if c := j.Points.Course; c != nil {
+		mods = append(mods, submission.NewResolver(c.files, c.Folder).Mod)
 		if p, err := c.withSubmission(j.source); err == nil {
 			borrowed = p.BorrowedTexts()
 		}
 	}
 	m, defect := j.card, builder.FindDefect(ctx, j.source.Package, borrowed)
+	if defect == nil {
+		return nil
+	}
+	for _, mod := range mods {
+		if mod != nil && mod.Go != nil && defect.MayBeValidIn(mod.Go.Version, m.Problem) {
+			return &newerGo{mod.Go.Version, defect.Installation.Knows(mod.Go.Version)}
+		}
+	}
 	switch {
-	case defect == nil:
-		return ""
-	case defect.NewerGo != "":
-		return defect.NewerGo
 	case defect.Compiles:
 		m.Problem = defect.Text
 	case !strings.Contains(m.Problem, defect.Message): // the compiler has stopped at another error
 		m.Problem = "the package does not compile:\n" + defect.Text + "\n\n" + m.Problem
 	}
 	m.proof = hasDefect
-	return ""
+	return nil
 }
 
 var (

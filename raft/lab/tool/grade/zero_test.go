@@ -13,6 +13,7 @@ import (
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout/sample"
+	"tabraft/raft/lab/tool/toolchain/gorelease"
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
@@ -139,6 +140,31 @@ func TestZeroNeedsProofWithACourse(t *testing.T) {
 		"labrpc": gets(checkoutWith(t, "rf := &Raft{", "labrpc.Trace(DPrintf)\n\trf := &Raft{").
 			With("src/labrpc/labrpc.go", "\nfunc Trace(any) {}\n"), "[empty]", "its own version of one of your files"),
 	})
+}
+
+// Students who hand in only their package have written it for the course's go.mod.
+func TestNewerGoOfTheCourseGivesNoZero(t *testing.T) {
+	tier.Lab(t)
+	c, err := OpenCourse(t.Context(), sample.Clean(t, moduleRoot).Replace(t, "\ngo 1.23", "\ngo 1.99").Write(t))
+	must.Succeed(t, err)
+	needsIt := checkoutWith(t).With("src/raft/more.go", "package raft\n\nimport \"slices\"\n\nvar _ = slices.New\n")
+	alone := maps.Clone(needsIt)
+	maps.DeleteFunc(alone, func(name, _ string) bool { return !strings.HasPrefix(name, "src/raft/") })
+	checkGrades(t, c, "1A 1\n", map[string]outcome{
+		"alone":        gets(alone, "[empty]", "names Go 1.99"),
+		"older-go-mod": gets(needsIt, "[empty]", "names Go 1.99"),
+	})
+}
+
+func TestRemedyForANewerGo(t *testing.T) {
+	ported := strings.TrimPrefix(gorelease.NewestPorted(), "go")
+	for g, want := range map[newerGo]string{
+		{ported, false}: "install Go " + ported, {ported, true}: "run go test", {"1.99", false}: "run go test",
+	} {
+		if got := g.remedy(); !strings.HasPrefix(got, want) {
+			t.Errorf("%+v: %s", g, got)
+		}
+	}
 }
 
 func TestProblemWithoutProofLeavesTheGradeEmpty(t *testing.T) {

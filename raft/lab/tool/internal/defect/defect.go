@@ -12,6 +12,8 @@
 //   - a name that the lab's version of a course's package lacks, or that only a test file declares;
 //   - anything that depends on a package that is not here, or on the operating system;
 //   - a function of the course's interface with another signature, because courses differ.
+//
+// Code that was written for a newer Go is checked like any other, so ask Defect.MayBeValidIn before taking points.
 package defect
 
 import (
@@ -33,9 +35,20 @@ type Defect struct {
 	Compiles bool
 	// Text describes the defect in one line. For a compile error, Message is the part after the position.
 	Text, Message string
-	// NewerGo is the version in go.mod, if this package does not know it. The code may be valid in that version, so the
-	// compile error is no proof.
-	NewerGo string
+	// Installation is the one that Find was given.
+	Installation Installation
+}
+
+// MayBeValidIn reports whether the code may be valid in a version of Go, such as 1.28.0, because Find does not know
+// that version. The defect is then no proof. compilerErrors is the output of the failed build.
+func (d *Defect) MayBeValidIn(goVersion, compilerErrors string) bool {
+	if d.Compiles {
+		return false
+	}
+	if strings.Contains(compilerErrors, d.Message) { // the installed compiler agrees
+		return !d.Installation.Knows(goVersion)
+	}
+	return version.Compare(version.Lang("go"+goVersion), d.Installation.language()) > 0
 }
 
 // An Installation is a copy of Go, whose standard library Find reads.
@@ -44,11 +57,20 @@ type Installation struct {
 	Release string `json:"GOVERSION"`
 }
 
+// Knows reports whether the installation has the language and the library of a version, such as 1.27.4.
+func (in Installation) Knows(goVersion string) bool {
+	return version.Compare(version.Lang("go"+goVersion), languageOf(in.Release)) <= 0
+}
+
 // language returns the newest version of Go that both the installation and this program's go/types know.
 func (in Installation) language() string {
-	installed, _, _ := strings.Cut(in.Release, " ") // experiments may follow
-	own, _, _ := strings.Cut(runtime.Version(), " ")
-	return version.Lang(slices.MinFunc([]string{installed, own}, version.Compare))
+	return slices.MinFunc([]string{languageOf(in.Release), languageOf(runtime.Version())}, version.Compare)
+}
+
+// languageOf returns go1.27 for go1.27.4.
+func languageOf(release string) string {
+	release, _, _ = strings.Cut(release, " ") // experiments may follow
+	return version.Lang(release)
 }
 
 // Find returns the first defect of a Raft or a service, or nil. supplied has the texts of files that stand in for
@@ -66,10 +88,7 @@ func Find(in Installation, p submission.Package, supplied map[string][]string) *
 		c.own(folder)
 	}
 	if c.defect != nil {
-		mod := c.resolver.Mod
-		if mod != nil && mod.Go != nil && version.Compare(version.Lang("go"+mod.Go.Version), c.language) > 0 {
-			c.defect.NewerGo = mod.Go.Version
-		}
+		c.defect.Installation = in
 		return c.defect
 	}
 	for _, folder := range folders {

@@ -11,26 +11,28 @@ import (
 	"tabraft/raft/testkit/tier"
 )
 
-// tabraft may have been built with a newer Go than the one that compiles the submissions.
-func TestErrorIsNoProofIfGoModIsNewerThanTheInstallation(t *testing.T) {
+// tabraft, the installed Go and the student's go.mod may each have another version.
+func TestErrorIsNoProofIfTheCodeMayNeedANewerGo(t *testing.T) {
 	tier.Lab(t)
 	goroot, err := exec.Command("go", "env", "GOROOT").Output()
 	must.Succeed(t, err)
-	for _, c := range []struct{ release, statement, wantError, wantNewerGo string }{
-		{"go1.21.5", "for range 3 {}", "requires go1.22", "1.23.4"},
-		{"go1.22.0 X:nodwarf5", "missing()", "undefined: missing", "1.23.4"},
-		{"go1.23.0", "missing()", "undefined: missing", ""},
-		{"go1.23rc1", "missing()", "undefined: missing", ""},
-		{"go1.99.0", "missing()", "undefined: missing", ""},
-		{"go1.21.5", "", "lacks the function raft.Make", ""},
+	for _, c := range []struct {
+		installed, named, statement, compilerErrors string
+		mayBeValid                                  bool
+	}{
+		{"go1.21.5", "1.23.4", "for range 3 {}", "", true},
+		{"go1.22.0 X:nodwarf5", "1.23.4", "missing()", "undefined: missing", true},
+		{"go1.23.0", "1.23.4", "missing()", "", false},
+		{"go1.23rc1", "1.23.4", "missing()", "", false},
+		{"go1.99.0", "1.23.4", "missing()", "", false},
+		{"go1.99.0", "1.99", "missing()", "undefined: missing", false},
+		{"go1.99.0", "1.99", "missing()", "another error", true},
+		{"go1.21.5", "1.99", "", "", false}, // Make is missing in any version
 	} {
-		files := fstest.MapFS{
-			"go.mod":       {Data: []byte("module ds\n\ngo 1.23.4\n")},
-			"raft/raft.go": {Data: []byte("package raft\n\nfunc f() { " + c.statement + " }\n")},
-		}
-		in := Installation{Root: strings.TrimSpace(string(goroot)), Release: c.release}
+		files := fstest.MapFS{"raft/raft.go": {Data: []byte("package raft\n\nfunc f() { " + c.statement + " }\n")}}
+		in := Installation{Root: strings.TrimSpace(string(goroot)), Release: c.installed}
 		found := Find(in, submission.At(files, "raft"), nil)
-		if found == nil || !strings.Contains(found.Text, c.wantError) || found.NewerGo != c.wantNewerGo {
+		if found == nil || found.MayBeValidIn(c.named, c.compilerErrors) != c.mayBeValid {
 			t.Errorf("%+v: %+v", c, found)
 		}
 	}
