@@ -190,6 +190,22 @@ func TestStudentsCommandsWorkWithTheNewestGoAlone(t *testing.T) {
 	}
 }
 
+// Generic methods need the language of Go 1.27.
+func TestCopiesKeepTheStudentsLanguage(t *testing.T) {
+	tier.Lab(t)
+	useGo(t, gorelease.NewestPorted(), "local")
+	dir := sample.Checkout(t, "../..", "").Replace(t, "go 1.23", "go 1.27.0").
+		With("src/raft/new.go", "package raft\n\nfunc (*Raft) with[T any](T) {}\n").Write(t)
+	checkout, folder := filepath.Join(dir, "src", "raft"), filepath.Join(t.TempDir(), "myraft")
+	if status, out, errs := lab(t, "run", "-builtin", "-seed", "1", "-run", "Initial", checkout); status != exitOK {
+		t.Errorf("status %d\n%s%s", status, out, errs)
+	}
+	lab(t, "new", "-from", checkout, folder)
+	if said, passed := runIn(t, folder, "go test -run InitialElection"); !passed {
+		t.Error(said)
+	}
+}
+
 // go mod init and go get name the installed Go, whether the code needs it or not.
 func TestNewerGoInGoModCostsNoTests(t *testing.T) {
 	tier.Lab(t)

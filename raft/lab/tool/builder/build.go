@@ -169,8 +169,14 @@ const completeMod = "-mod=mod"
 // Build compiles the package with runner.Main into a program at out. If the student's code does not
 // compile, the error is a *BuildError.
 func (p *Package) Build(ctx context.Context, out string) error {
-	if err := p.refresh(); err != nil {
-		return err
+	if p.copied {
+		goLine, err := importedGoLine(ctx, p.From.Resolver().Mod)
+		if err != nil {
+			return err
+		}
+		if err := p.refresh(goLine); err != nil {
+			return err
+		}
 	}
 	if p.OnTextbook {
 		return p.buildOnTextbook(ctx, out)

@@ -1,6 +1,7 @@
 package builder
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -50,6 +51,9 @@ func NewFrom(ctx context.Context, dir, from string) (*submission.Work, error) {
 	err = create(dir, func(name string) (module, error) {
 		m, err := l.moduleOf(l.ImportForEditor(name))
 		if err != nil {
+			return m, err
+		}
+		if m.goLine, err = importedGoLine(ctx, l.Resolver().Mod); err != nil {
 			return m, err
 		}
 		work = m.work
@@ -170,6 +174,7 @@ const testFile = "raft_test.go"
 type module struct {
 	embedded map[string]string // the files that go:embed lines name
 	files    map[string]string
+	goLine   string           // if empty, libraryGoLine
 	sum      string           // go.sum, if the module has third-party dependencies
 	work     *submission.Work // nil for the skeleton
 }
@@ -199,7 +204,8 @@ func create(dir string, fill func(name string) (module, error)) error {
 
 // write puts the module's files into dir, beside the lab's packages.
 func (m module) write(dir, name string) error {
-	mod := "module " + name + "\n\ngo 1.26\n\nrequire tabraft v0.0.0\n\n" +
+	goLine := "go " + cmp.Or(m.goLine, libraryGoLine)
+	mod := "module " + name + "\n\n" + goLine + "\n\nrequire tabraft v0.0.0\n\n" +
 		"// The lab's packages come with this folder.\nreplace tabraft => ./" + libraryFolder + "\n"
 	if m.work != nil && len(m.work.Requires) > 0 {
 		mod += "\nrequire (\n"
@@ -210,7 +216,7 @@ func (m module) write(dir, name string) error {
 	}
 	files := map[string]string{"go.mod": mod}
 	if inWorkspace(dir) { // go test rejects a module that an enclosing go.work does not list
-		files["go.work"] = "go 1.26\n\nuse .\n"
+		files["go.work"] = goLine + "\n\nuse .\n"
 	}
 	if m.sum != "" {
 		files["go.sum"] = m.sum
@@ -233,7 +239,7 @@ func inWorkspace(dir string) bool {
 // writeLibrary writes the lab's packages into dir. They are a separate module.
 func writeLibrary(dir string) error {
 	files := lab.Library(false)
-	files["go.mod"] = "module tabraft\n\ngo 1.26\n"
+	files["go.mod"] = "module tabraft\n\ngo " + libraryGoLine + "\n"
 	files["README"] = "These are the packages of tabraft's lab that go test uses.\n" +
 		"Do not edit them: tabraft lab run and the grader use their own copies.\n"
 	return toolchain.WriteFiles(dir, files)

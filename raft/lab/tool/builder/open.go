@@ -39,7 +39,7 @@ func Copy(from Location, module string) (*Package, error) {
 		return nil, err
 	}
 	p := &Package{From: from, Root: temp, Import: module, copied: true}
-	if err := errors.Join(writeLibrary(filepath.Join(temp, libraryFolder)), p.refresh()); err != nil {
+	if err := errors.Join(writeLibrary(filepath.Join(temp, libraryFolder)), p.refresh(libraryGoLine)); err != nil {
 		p.Close()
 		return nil, err
 	}
@@ -61,11 +61,8 @@ func (p *Package) Close() {
 	}
 }
 
-// refresh imports the package again, if it is tested as a copy.
-func (p *Package) refresh() error {
-	if !p.copied {
-		return nil
-	}
+// refresh imports the package again, into its copy. goLine is the version for the copy's go.mod.
+func (p *Package) refresh(goLine string) error {
 	m, err := p.From.importAlone(p.Import)
 	if err != nil {
 		return err
@@ -84,7 +81,7 @@ func (p *Package) refresh() error {
 	for name, text := range m.files {
 		m.files[name] = keepLines(name, text, m.work.Version)
 	}
-	p.Work = m.work
+	p.Work, m.goLine = m.work, goLine
 	return m.write(p.Root, p.Import)
 }
 
