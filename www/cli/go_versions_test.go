@@ -206,6 +206,17 @@ func TestCopiesKeepTheStudentsLanguage(t *testing.T) {
 	}
 }
 
+func TestAdviceForAGoThatTheLabKnowsButLacks(t *testing.T) {
+	tier.Lab(t)
+	useGo(t, gorelease.Known[0].Name, "local")
+	named := strings.TrimPrefix(gorelease.NewestPorted(), "go")
+	needsIt := sample.Checkout(t, "../..", "").Replace(t, "go 1.23", "go "+named).
+		With("src/raft/new.go", "package raft\n\nimport \"strings\"\n\nvar _ = strings.CutLast\n")
+	if _, out, errs := lab(t, "run", needsIt.Write(t)); !strings.Contains(out+errs, "install Go "+named) {
+		t.Error(out + errs)
+	}
+}
+
 // go mod init and go get name the installed Go, whether the code needs it or not.
 func TestNewerGoInGoModCostsNoTests(t *testing.T) {
 	tier.Lab(t)

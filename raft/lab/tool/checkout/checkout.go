@@ -35,6 +35,7 @@ import (
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/submission"
+	"tabraft/raft/lab/tool/toolchain/gorelease"
 )
 
 var (
@@ -44,8 +45,8 @@ var (
 	ErrProcesses = errors.New("its tester starts processes, which cannot run in virtual time")
 )
 
-// OtherGo begins the note that follows compile errors if the checkout's go.mod names a Go that the lab cannot use.
-const OtherGo = "note: the lab cannot use the Go that go.mod names,"
+// OtherGo begins the note that follows compile errors if the checkout's go.mod names a Go that the lab has not used.
+const OtherGo = "note: go.mod names Go"
 
 // A Package is one package of a course's checkout, together with its tests and all the checkout's packages that they
 // import.
@@ -175,8 +176,12 @@ func (p *Package) readModule(goLine string) {
 		return
 	}
 	if mod.Go != nil && mod.Go.Version != goLine {
-		p.goNote = fmt.Sprintf("%s %s, so the lab has used Go %s. If the code needs the newer one, use go test.",
-			OtherGo, mod.Go.Version, goLine)
+		remedy := "use go test"
+		if gorelease.OnlyPorted.IsMetBy("go" + mod.Go.Version) { // the go command could not download it
+			remedy = "install Go " + mod.Go.Version
+		}
+		p.goNote = fmt.Sprintf("%s %s, but the lab has used Go %s. If the code needs the newer one, %s.",
+			OtherGo, mod.Go.Version, goLine, remedy)
 		// Neither call can fail, because the version is valid. The default of GODEBUG may name the newer Go too.
 		_ = mod.AddGoStmt(goLine)
 		_ = mod.DropGodebug("default")
