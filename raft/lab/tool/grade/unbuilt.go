@@ -63,13 +63,24 @@ func (g *newerGo) remedy() string {
 	return testWithNewerGo
 }
 
+// versionsIn returns the versions of a go.mod's lines go and toolchain, such as 1.27.4. mod may be nil.
+func versionsIn(mod *modfile.File) (versions []string) {
+	if mod != nil && mod.Go != nil {
+		versions = append(versions, mod.Go.Version)
+	}
+	if mod != nil && mod.Toolchain != nil {
+		versions = append(versions, strings.TrimPrefix(mod.Toolchain.Name, "go"))
+	}
+	return versions
+}
+
 // findDefect looks for a defect in the submission, and records it as the proof for 0 points. If the code may be valid
 // in the Go that the student's or the course's go.mod names, findDefect returns that version instead.
 func (j *job) findDefect(ctx context.Context) *newerGo {
 	var borrowed map[string][]string
-	mods := []*modfile.File{j.source.Resolver().Mod}
+	named := versionsIn(j.source.Resolver().Mod)
 	if c := j.Points.Course; c != nil {
-		mods = append(mods, submission.NewResolver(c.files, c.Folder).Mod)
+		named = append(named, versionsIn(submission.NewResolver(c.files, c.Folder).Mod)...)
 		if p, err := c.withSubmission(j.source); err == nil {
 			borrowed = p.BorrowedTexts()
 		}
@@ -78,9 +89,9 @@ func (j *job) findDefect(ctx context.Context) *newerGo {
 	if defect == nil {
 		return nil
 	}
-	for _, mod := range mods {
-		if mod != nil && mod.Go != nil && defect.MayBeValidIn(mod.Go.Version, m.Problem) {
-			return &newerGo{mod.Go.Version, defect.Installation.Knows(mod.Go.Version)}
+	for _, version := range named {
+		if defect.MayBeValidIn(version, m.Problem) {
+			return &newerGo{version, defect.Installation.Knows(version)}
 		}
 	}
 	switch {

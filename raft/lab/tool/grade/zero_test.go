@@ -81,10 +81,14 @@ func TestBrokenRaftsGetZeroAndUnfitOnesNoGrade(t *testing.T) {
 		"future-syntax": gets(checkoutWith(t, "\ngo 1.23", "\ngo 1.99").
 			With("src/raft/more.go", "package raft\n\nfunc f() []int { return {1} }\n"),
 			"[empty]", "names Go 1.99", "run go test with that version"),
+		"future-toolchain": gets(checkoutWith(t, "\ngo 1.23", "\ngo 1.23\n\ntoolchain go1.99.0").
+			With("src/raft/more.go", "package raft\n\nimport \"slices\"\n\nvar _ = slices.New\n"),
+			"[empty]", "names Go 1.99.0"),
 		// A newer go line changes nothing for code that does not need it.
 		"future-method": gets(checkoutWith(t, "\ngo 1.23", "\ngo 1.99", ") GetState(", ") State("),
 			"[0]", "lacks the method GetState"),
-		"future-labrpc": gets(checkoutWith(t, "\ngo 1.23", "\ngo 1.99", "rf := &Raft{", "labrpc.Trace()\n\trf := &Raft{").
+		"future-labrpc": gets(checkoutWith(t, "rf := &Raft{", "labrpc.Trace()\n\trf := &Raft{").
+			Replace(t, "\ngo 1.23", "\ngo 1.99").
 			With("src/labrpc/labrpc.go", "\nfunc Trace() {}\n"), "[empty]", "no error of its own", "-course"),
 	})
 }
