@@ -38,5 +38,5 @@ test("a successful download needs one request", async (t) => {
 
 test("a page is not taken for a script", async (t) => {
   t.mock.method(globalThis, "fetch", async () => page());
-  await assert.rejects(loadScript("worker.js"), /worker\.js: the server answered with a page/);
+  await assert.rejects(loadScript("worker.js"), /the server answered with a page/);
 });

@@ -94,7 +94,7 @@ function download<T>(address: string, read: (response: Response) => Promise<T>):
     if (!response.ok) throw new Error(`${address}: the server answered ${response.status} ${response.statusText}`);
     if (response.headers.get("Content-Type")?.startsWith("text/html")) {
       // Hosts of single-page applications serve their page in place of a missing file.
-      throw new Error(`${address}: the server answered with a page instead of the file. Is the file there?`);
+      throw new Error(`${response.url}: the server answered with a page instead of the file. Is the file there?`);
     }
     return read(response);
   }
