@@ -31,6 +31,14 @@ func (tb *tab) waitVersion(words string) {
 	})
 }
 
+// keepCopiesIn makes the lab put the links that it copies into a JavaScript variable. TestWebKit uses the clipboard.
+func (tb *tab) keepCopiesIn(variable string) {
+	tb.t.Helper()
+	tb.eval(`void (navigator.clipboard.write = async ([item]) => {
+		`+variable+` = await (await item.getType("text/plain")).text();
+	})`, nil)
+}
+
 // dropPath drops a file or a folder of this computer on the page.
 func (tb *tab) dropPath(path string) {
 	tb.t.Helper()
@@ -51,7 +59,7 @@ func TestReplacingTheRaftKeepsTheServices(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	tb := startBrowser(t, browserOptions{}).openLab(startServer(t).url)
-	tb.eval(`void (navigator.clipboard.writeText = async (link) => (window.link = link))`, nil)
+	tb.keepCopiesIn("window.link")
 	tb.fileMenu("Copy a link")
 	waitTrue(t, tb, "the link", loadTimeout, `"link" in window`)
 	tb.eval(`lab.write("first.go", "package raft\n")`, nil)

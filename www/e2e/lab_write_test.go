@@ -101,7 +101,7 @@ func TestFirstGapInThePage(t *testing.T) {
 	tb.pressCtrlEnter()
 	tb.waitGaps("✓ When to vote, ✓ A new term, ✓ Count the votes, 4 Commit")
 	// The link of a test contains the files, the test and the seed.
-	tb.eval(`Object.defineProperty(navigator, "clipboard", { value: { writeText: async (text) => { window.copied = text; } } }); 0`, nil)
+	tb.keepCopiesIn("window.copied")
 	tb.labPress("#test-ManyElections2A", "Copy link")
 	waitText(t, tb, ".notice-line", "The link is copied", loadTimeout)
 	var held string

@@ -116,7 +116,7 @@ func TestWalkThroughTheLab(t *testing.T) {
 	t.Parallel()
 	tb := startBrowser(t, browserOptions{}).openLab(startServer(t).url)
 	must.Succeed(t, tb.evalWithin(labRunTimeout, `lab.run("ReElection2A", 1).then(() => 0)`, nil))
-	tb.eval(`void (navigator.clipboard.writeText = async (link) => (sessionStorage.link = link))`, nil)
+	tb.keepCopiesIn("sessionStorage.link")
 	tb.fileMenu("Copy a link")
 	labWalk.run(t, tb, 1)
 

@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -147,6 +148,23 @@ func (w *webkit) adopt(handle string) *webkitTab {
 	return tb
 }
 
+// adoptNew waits for a tab that a page has opened.
+func (w *webkit) adoptNew() *webkitTab {
+	w.t.Helper()
+	var handles []string
+	waitFor(w.t, "a new tab", loadTimeout, func() error {
+		w.must(http.MethodGet, "/window/handles", nil, &handles)
+		handles = slices.DeleteFunc(handles, func(handle string) bool {
+			return slices.ContainsFunc(w.tabs, func(tb *webkitTab) bool { return tb.handle == handle })
+		})
+		if len(handles) == 0 {
+			return errors.New("there is none")
+		}
+		return nil
+	})
+	return w.adopt(handles[0])
+}
+
 // open opens a page in a new tab.
 func (w *webkit) open(url string) *webkitTab {
 	w.t.Helper()
@@ -216,7 +234,13 @@ func (tb *webkitTab) evalWithin(limit time.Duration, expression string, out any)
 // click clicks in the middle of the first element that matches a selector.
 func (tb *webkitTab) click(selector string) {
 	tb.t.Helper()
-	clickOn(tb.t, tb, firstMatch(selector), func(at point) {
+	tb.clickFound(firstMatch(selector))
+}
+
+// clickFound clicks in the middle of the element that a JavaScript expression returns.
+func (tb *webkitTab) clickFound(find string) {
+	tb.t.Helper()
+	clickOn(tb.t, tb, find, func(at point) {
 		mouse := object{"type": "pointer", "id": "mouse", "actions": []object{
 			{"type": "pointerMove", "x": int(at.X), "y": int(at.Y)},
 			{"type": "pointerDown", "button": 0}, {"type": "pointerUp", "button": 0},
@@ -232,6 +256,21 @@ func (tb *webkitTab) press(keys string) {
 	for _, key := range strings.Split(keys, "") {
 		strokes = append(strokes, object{"type": "keyDown", "value": key}, object{"type": "keyUp", "value": key})
 	}
+	tb.strike(strokes)
+}
+
+// pressWithControl presses a key while Control is down.
+func (tb *webkitTab) pressWithControl(key string) {
+	tb.t.Helper()
+	const control = "\uE009"
+	tb.strike([]object{
+		{"type": "keyDown", "value": control}, {"type": "keyDown", "value": key},
+		{"type": "keyUp", "value": key}, {"type": "keyUp", "value": control},
+	})
+}
+
+func (tb *webkitTab) strike(strokes []object) {
+	tb.t.Helper()
 	tb.mustDo(http.MethodPost, "/actions", object{"actions": []object{{"type": "key", "id": "keys",
 		"actions": strokes}}}, nil)
 }

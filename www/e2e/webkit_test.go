@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -8,9 +9,9 @@ import (
 	"tabraft/raft/testkit/tier"
 )
 
-// In WebKit, Safari's engine, the first lesson works, a student can fill the first gap, and three tabs form a cluster
-// even though Debian's build has no WebRTC. The long form also compiles the Raft and passes the first test, which can
-// take two minutes on a busy machine.
+// In WebKit, Safari's engine, the first lesson works, a student can fill the first gap, copy a link and open a room,
+// and three tabs form a cluster even though Debian's build has no WebRTC. The long form also compiles the Raft and
+// passes the first test, which can take two minutes on a busy machine.
 func TestWebKit(t *testing.T) {
 	tier.Browser(t)
 	s := startServer(t)
@@ -28,6 +29,8 @@ func TestWebKit(t *testing.T) {
 	}
 	waitTrue(t, tb, "the text in the first gap", spreadTimeout,
 		`lab.files().some(({ text }) => text.includes("grant := args.Term == rf.currentTerm && rf.votedFor == nobody"))`)
+	copyLinkAndPaste(t, tb)
+	reachRoom(t, tb)
 	if longForm() {
 		if r := tb.runLabTest("InitialElection2A"); r.State != "passed" {
 			t.Errorf("the first test %s: %s", r.State, r.Line)
@@ -47,4 +50,41 @@ func TestWebKit(t *testing.T) {
 	t.Logf("a new leader %v after the old one's tab was closed", took.Round(time.Millisecond))
 	c.put(left[0], "after", "yes")
 	c.waitAcked(left...)
+}
+
+// chooseInHeader opens a menu of the header and chooses an item. The clicks are real, because WebKit allows copying
+// and new tabs only during a click, whereas it allows an evaluated script more.
+func (tb *webkitTab) chooseInHeader(menu, item string) {
+	tb.t.Helper()
+	for _, text := range []string{menu, item} {
+		tb.clickFound(fmt.Sprintf(`[...document.querySelectorAll("tabraft-header :is(button, summary)")]
+			.find(({ textContent }) => textContent.startsWith(%q))`, text))
+	}
+}
+
+func copyLinkAndPaste(t *testing.T, tb *webkitTab) {
+	tb.chooseInHeader("File", "Copy a link")
+	// The notice passes, so the paste is the evidence.
+	tb.eval(`document.body.appendChild(Object.assign(document.createElement("input"), { id: "pasted" })).focus()`, nil)
+	waitFor(t, "the link on the clipboard", loadTimeout, func() error {
+		tb.pressWithControl("v")
+		return tb.tryEval(`((text) => { if (!/#work=.{1000}/.test(text)) throw new Error(text); })(pasted.value)`, nil)
+	})
+	tb.eval(`pasted.remove()`, nil)
+}
+
+// reachRoom chooses "Run it in tabs". WebKit blocks the new tab, so the page must offer a link instead of claiming it.
+func reachRoom(t *testing.T, tb *webkitTab) {
+	const link = ".notice-line:not([hidden], [data-passing]) a"
+	tb.chooseInHeader("More", "Run it in tabs")
+	waitText(t, tb, link, "Open the room's tab", loadTimeout)
+	var notice string
+	tb.eval(`document.querySelector(".notice-line").textContent`, &notice)
+	if strings.Contains(notice, "runs in") {
+		t.Errorf("the page claims a tab: %s", notice)
+	}
+	tb.click(link)
+	room := tb.browser.adoptNew()
+	waitTrue(t, room, "the room", loadTimeout, `window.room?.state()?.link !== undefined`)
+	room.close()
 }

@@ -6,7 +6,7 @@
 
 import { inClass } from "../class/entry";
 import { loadScript, loadText } from "../client/program";
-import { h } from "../ui/dom";
+import { button, h } from "../ui/dom";
 import { linkFields } from "../ui/link";
 import { noteLab, progress } from "../ui/progress";
 import { at, leaveFrames } from "../ui/site";
@@ -179,23 +179,29 @@ async function runInTabs({ files, builds, gaps }: Model, workspace: Workspace): 
   try {
     const seats = folder === sharded ? 6 : 3; // two groups of three for shards
     // Open the tab before compiling, because browsers allow opening a tab only right after a click.
-    const { room, opened } = await openRoom(seats);
-    if (opened)
-      workspace.say(
-        `${subject} runs in a new tab.${warning} `,
-        true,
-        h("a", { href: opened, target: "_blank", rel: "noopener" }, "Open the tab here if your browser did not."),
-      );
+    const { room, tab } = await openRoom(seats);
+    const link = tab && offerTab(workspace, tab.url);
     const program = await builds.ofOpenFolder();
     if (!program) return;
     const unsolvedGap = gaps.next(gaps.stepsIn(""))?.number;
     await sendProgram(joinPrograms(await fetchBytes("base"), program).buffer, { room, seats, unsolvedGap });
     noteLab({ inTabs: true });
-    if (!opened)
+    await tab?.opened;
+    if (!link)
       workspace.say(`${subject} now runs in the tabs of your room, starting with an empty log.${warning}`, true);
+    else if (link.isConnected) workspace.say(`${subject} runs in a new tab.${warning}`, true);
   } catch (error) {
     workspace.say(`${subject} cannot be sent to other tabs: ${String(error)}`);
   }
+}
+
+/** Shows a lasting notice with a link to a tab that the browser may have blocked, and returns the link. */
+function offerTab(workspace: Workspace, url: string): HTMLElement {
+  const link = h("a", { href: url, target: "_blank", rel: "noopener" }, "Open the room's tab");
+  const dismiss = button("Dismiss", () => workspace.say(""));
+  workspace.say(" ", false, link, " if your browser has not opened it. ", dismiss);
+  workspace.notice.scrollIntoView({ block: "nearest" });
+  return link;
 }
 
 function labApi({ files, builds, runs }: Model, figure: Figure2Checklist): LabApi {

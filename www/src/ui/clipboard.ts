@@ -12,6 +12,20 @@ export async function copy(text: string): Promise<boolean> {
   }
 }
 
+/**
+ * Like copy, for a text that is still being computed. Call it during a click: Safari allows no copying after an await,
+ * but accepts a promise of the text.
+ */
+export async function copyWhenReady(text: Promise<string>): Promise<boolean> {
+  try {
+    const item = new ClipboardItem({ "text/plain": text.then((ready) => new Blob([ready], { type: "text/plain" })) });
+    await navigator.clipboard.write([item]);
+    return true;
+  } catch {
+    return copy(await text);
+  }
+}
+
 // document.execCommand also works on pages without navigator.clipboard.
 function copyBySelecting(text: string): boolean {
   const field = h("textarea", { class: "offscreen", "aria-hidden": "true", tabindex: -1 });

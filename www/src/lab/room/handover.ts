@@ -55,16 +55,29 @@ export async function storedPrograms(): Promise<Packed[]> {
   return found.sort((a, b) => b.number - a.number);
 }
 
+/** A tab that the browser was asked to open. Safari refuses once the click is over, and gives no sign of that. */
+export interface NewTab {
+  url: string;
+  /** Resolves when a tab with that URL waits for the program. */
+  opened: Promise<void>;
+}
+
 /**
  * Opens a tab with a new room of `seats` servers, unless the editor's last room was made for that number and is still
- * open. Resolves to the room and, if a tab was opened, to that tab's URL.
+ * open.
  */
-export async function openRoom(seats: number): Promise<{ room: string; opened?: string }> {
+export async function openRoom(seats: number): Promise<{ room: string; tab?: NewTab }> {
   const last = (await storedPrograms()).find(({ own }) => own);
   if (last?.room && (last.seats ?? seats) === seats && (await isOpen(last.room))) return { room: last.room };
-  const opened = at(`lab/room/#new&wait&all&n=${seats}`);
-  window.open(opened, "_blank", "noopener"); // noopener gives the tab its own process
-  return { room: "", opened };
+  const url = at(`lab/room/#new&wait&all&n=${seats}`),
+    channel = openChannel();
+  const opened = new Promise<void>((resolve) => {
+    channel.onmessage = ({ data }) => {
+      if (data === "waiting") resolve();
+    };
+  }).then(() => channel.close());
+  window.open(url, "_blank", "noopener"); // noopener gives the tab its own process
+  return { room: "", tab: { url, opened } };
 }
 
 const lockOf = (room: string) => `tabraft-room/${room}`;
@@ -107,7 +120,7 @@ export async function sendProgram(
 
 /**
  * Calls fn when the editor sends a program to one of `rooms`. It also takes the Web Lock that tells the editor that the
- * first of those rooms has an open tab.
+ * first of those rooms has an open tab. The room "" stands for the new one that the editor has asked for.
  */
 export function awaitProgram(rooms: () => string[], fn: (program: Packed) => void): void {
   const untilTabCloses = () => new Promise(() => {});
@@ -122,4 +135,5 @@ export function awaitProgram(rooms: () => string[], fn: (program: Packed) => voi
     const program = (await storedPrograms()).find(({ own, room }) => own && room === data.room);
     if (program) fn(program);
   };
+  if (rooms().includes("")) channel.postMessage("waiting");
 }

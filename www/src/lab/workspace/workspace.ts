@@ -2,7 +2,7 @@
 
 import { button, download, h, set } from "../../ui/dom";
 import { rememberedInTab, rememberInTab } from "../../client/web-storage";
-import { copy } from "../../ui/clipboard";
+import { copyWhenReady } from "../../ui/clipboard";
 import { at } from "../../ui/site";
 import { servePlan, type Plan } from "../../ui/disclosure";
 import { Emitter } from "../../ui/emitter";
@@ -526,9 +526,10 @@ export class Workspace {
 
   /** Copies a link to all files. `run` adds a test and its seed to the link, as in "test=Backup2B&seed=3&". */
   async copyLink(run = ""): Promise<void> {
-    const link = `${at("lab/")}#${run}work=${await pack(this.model.files.list)}`;
+    const link = pack(this.model.files.list).then((work) => `${at("lab/")}#${run}work=${work}`);
     const held = run ? "your files, this test and its seed" : "all of your files";
-    if (await copy(link)) this.say(`The link is copied. It contains ${held} (${link.length} characters).`, true);
+    if (await copyWhenReady(link))
+      this.say(`The link is copied. It contains ${held} (${(await link).length} characters).`, true);
     else this.say("This browser does not allow copying. Save your work as a file instead.");
   }
 }
