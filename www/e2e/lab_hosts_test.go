@@ -39,7 +39,7 @@ func TestHostsGiveTheSameVerdict(t *testing.T) {
 			waitText(t, page, ".notice-line", "raft_backup", loadTimeout)
 			continue
 		}
-		waitText(t, page, ".notice-line", "This is "+input.Name+".zip", loadTimeout)
+		waitText(t, page, ".notice-line", "This is "+input.Name+".zip.", loadTimeout)
 		check(input, "the archive in the page", page.verdict())
 		url, server := startLab(t, folder)
 		served := b.openLab(url)

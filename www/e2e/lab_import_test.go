@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"tabraft/raft/lab/tool/checkout/sample"
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
@@ -59,8 +60,7 @@ func TestLabHandlesCommonEditingHabits(t *testing.T) {
 	})()`, course), nil)
 	waitText(t, tb, ".notice-line", "raft.go is a complete Raft", loadTimeout)
 	tb.labPress(".notice-line", "Replace the other files")
-	waitText(t, tb, ".notice-line", "This is raft.go: persister.go and raft.go. Your previous work is under File",
-		loadTimeout)
+	waitText(t, tb, ".notice-line", "This is raft.go. Your previous work is under File", loadTimeout)
 	const hasService = `lab.save().includes("// my work")`
 	waitTrue(t, tb, "the service to stay beside the new Raft", loadTimeout, hasService)
 	tb.labPress(".notice-line", "Remove them")
@@ -68,5 +68,29 @@ func TestLabHandlesCommonEditingHabits(t *testing.T) {
 	must.Succeed(t, tb.evalWithin(labBuildTimeout, build, &problems))
 	if problems != "" {
 		t.Errorf("the course's raft.go has the problems %s", problems)
+	}
+	importBesideOldService(t, tb, course)
+}
+
+// importBesideOldService imports a checkout while the student has a service that does not fit the new Raft. The page
+// shows the Raft beside part A and compiles it, and the old service keeps the package that it imports.
+func importBesideOldService(t *testing.T, tb *tab, raft string) {
+	tb.writeFiles("", map[string]string{
+		"kvraft1/server.go": "package kvraft\n\nimport (\n\traft \"myraft\"\n\t_ \"myraft/kvsrv1/rpc\"\n)\n\n" +
+			"var _ = raft.Gone\n",
+		"kvsrv1/rpc/rpc.go": "package rpc\n",
+		"unused/unused.go":  "package unused\n",
+	})
+	tb.labPress(".parts .segments", "Part C")
+	tb.dropFile("course.zip", sample.Files{
+		"src/go.mod": "module 6.5840\n", "src/raft/consensus.go": raft, "src/raft/aid.go": "package raft\n",
+	}.Zip(t))
+	tb.waitFiles("aid.go consensus.go persister.go kvraft1/server.go kvsrv1/rpc/rpc.go")
+	waitText(t, tb, ".files [aria-selected=true]", "consensus.go", loadTimeout)
+	waitText(t, tb, ".start .run", "Run part A", loadTimeout)
+	var problems []object
+	must.Succeed(t, tb.evalWithin(labBuildTimeout, "lab.build()", &problems))
+	if len(problems) > 0 {
+		t.Errorf("the imported Raft has the problems %v", problems)
 	}
 }

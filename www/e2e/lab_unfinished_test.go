@@ -43,7 +43,7 @@ func TestLabHelpsWithAnUnfinishedRaft(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "myraft")
 	must.Succeed(t, toolchain.WriteFiles(folder, files))
 	tb.dropPath(folder)
-	waitText(t, tb, ".notice-line", "This is myraft: apply.go, ", loadTimeout)
+	waitText(t, tb, ".notice-line", "This is myraft.", loadTimeout)
 
 	const test, panel = "BasicAgree2B", "#test-BasicAgree2B"
 	must.Succeed(t, tb.evalWithin(labBuildTimeout, `lab.run("`+test+`", 3000002).then(() => 0)`, nil))

@@ -204,8 +204,8 @@ func bringCheckout(t *testing.T, tb *tab) {
 		"6.5840/src/raft/old.go":         "// +build ignore\n\n" + raft,
 		"6.5840/src/raft/color_linux.go": color, "6.5840/src/raft/color_darwin.go": color,
 	}.Zip(t))
-	waitText(t, tb, ".notice-line", "old.go, persister.go, and raft.go. Your previous work is under File",
-		loadTimeout)
+	waitText(t, tb, ".notice-line", "This is homework.zip. Your previous work is under File", loadTimeout)
+	waitText(t, tb, ".files [aria-selected=true]", "raft.go", loadTimeout)
 	var found string
 	must.Succeed(t, tb.evalWithin(labBuildTimeout, `lab.build().then((problems) =>
 		lab.files().map(({ name }) => name).join(" ") + ": " + problems.map(({ message }) => message).join())`, &found))

@@ -890,6 +890,18 @@ test("a reload keeps the current gap of the open file, whichever gap was visited
     }
 });
 
+test("a service that does not compile stops only its own tests", async () => {
+  const { files, runs, gaps, builds } = setUp().model;
+  files.write("kvraft/server.go", "package kvraft // wrong");
+  gaps.resume("kvraft");
+  assert.deepEqual([await runs.runPart(), builds.notRunReason], [[], "compile error at kvraft/server.go:1."]);
+  gaps.resume("");
+  assert.notDeepEqual(await runs.runPart(), []);
+  assert.deepEqual([files.service, builds.problems], ["", []]);
+  gaps.resume("kvraft");
+  assert.equal(files.service, "kvraft");
+});
+
 test("switching services cancels the previous service's tests, and deselects them", async () => {
   const { model } = setUp();
   const { runs, files, gaps } = model;

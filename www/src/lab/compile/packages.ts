@@ -52,6 +52,14 @@ export interface Package {
   sources: SourceFile[];
 }
 
+/** Returns the folders, with a final slash, of some files and of the packages that they need, other than the Raft. */
+export function packagesImportedBy(importers: readonly SourceFile[], all: readonly SourceFile[]): Set<string> {
+  const folderOf = ({ name }: SourceFile) => name.slice(0, name.lastIndexOf("/"));
+  const inFolders = all.filter(({ name }) => name.includes("/"));
+  const needed = [...new Set(importers.map(folderOf))].flatMap((folder) => packagesInOrder(inFolders, folder));
+  return new Set(needed.flatMap(({ sources }) => sources.map((file) => `${folderOf(file)}/`)));
+}
+
 /** Groups the files into packages in dependency order. The service comes last. */
 export function packagesInOrder(all: readonly SourceFile[], service: string): Package[] {
   const packages = new Map<string, SourceFile[]>([[student, []]]);

@@ -114,9 +114,9 @@ export class Files {
     return build;
   }
 
-  /** Makes a service the one that is compiled and tested, unless a file of another service is open. */
+  /** Makes a service the one that is compiled and tested, or none for "", unless another service's file is open. */
   activate(folder: string): void {
-    if (folder === this.service || !this.present.includes(folder)) return;
+    if (folder === this.service || (folder !== "" && !this.present.includes(folder))) return;
     this.service = folder;
     this.#change();
   }
@@ -130,6 +130,7 @@ export class Files {
     this.readOnly = readOnly;
     this.#texts = new Map(this.loaded.map(({ name, text }) => [name, text]));
     this.open = this.#texts.has(open) ? open : (files[0]?.name ?? "");
+    if (!this.present.includes(this.service)) this.service = serviceIn(this.list, this.present);
     this.#update();
     this.replaced.emit();
     this.#change();
@@ -140,6 +141,7 @@ export class Files {
     const text = normalizeLineEndings(written);
     if (this.#texts.get(name) === text) return;
     this.#texts.set(name, text);
+    this.service ||= this.folderOf(name);
     this.#change();
   }
 
@@ -165,7 +167,7 @@ export class Files {
     if (name === this.open || !this.#texts.has(name)) return;
     this.#lastOpen.set(this.folder, this.open);
     this.open = name;
-    this.activate(this.folderOf(name));
+    this.activate(this.folderOf(name) || this.service);
     this.changed.emit();
   }
 
@@ -197,7 +199,7 @@ export class Files {
     this.#text = undefined;
     this.#builds.clear();
     const preferred = [this.folderOf(this.open), this.service].find((folder) => this.present.includes(folder));
-    this.service = preferred ?? serviceIn(this.list, this.services);
+    this.service = preferred ?? "";
   }
 
   #change(): void {

@@ -259,7 +259,7 @@ export class Runs {
     this.#waiting = true;
     this.started.emit();
     const featured = this.featured(),
-      program = await this.#compile();
+      program = await this.#compile(this.chosen);
     this.#waiting = false;
     if (!program) return [];
     const tests = this.due(this.chosen),
@@ -350,14 +350,26 @@ export class Runs {
     return this.seed ?? randomSeed();
   }
 
-  /** Compiles the program. Meanwhile the page shows that tests are waiting for it. */
-  async #compile(): Promise<Program | undefined> {
+  /** Compiles the program for some tests. Meanwhile the page shows that they are waiting for it. */
+  async #compile(tests: readonly TestRuns[]): Promise<Program | undefined> {
     this.#compiling++;
     this.changed.emit();
-    const program = await this.#builds.program();
+    let program = await this.#builds.program();
+    if (!program && this.#isStoppedByService(tests)) {
+      this.#files.activate("");
+      program = await this.#builds.program();
+    }
     this.#compiling--;
     this.changed.emit();
     return program;
+  }
+
+  /** Reports whether the last build may have failed only for a service that is neither open nor among the tests. */
+  #isStoppedByService(tests: readonly TestRuns[]): boolean {
+    const { service, folder } = this.#files,
+      { problems } = this.#builds;
+    if (service === "" || folder !== "" || !tests.every((runs) => this.raft.includes(runs))) return false;
+    return problems.length > 0 && problems.every(({ file }) => !file || file.includes("/"));
   }
 
   /**
@@ -365,7 +377,7 @@ export class Runs {
    * Otherwise they are only displayed.
    */
   async #run(tests: readonly TestRuns[], times: number, first = this.#nextSeed, count = true): Promise<Outcome[]> {
-    const program = await this.#compile();
+    const program = await this.#compile(tests);
     if (!program) return [];
     this.#queue.concurrency = this.workers;
     if (this.#queue.idle) this.planned = this.done = this.#busyLoops = 0;

@@ -15,12 +15,8 @@ const maxNames = 6;
 export class Importer {
   /** True if the open file is a complete Raft that duplicates declarations in the other files. */
   #isWholeRaft = false;
-  #filePicker = h("input", {
-    type: "file",
-    multiple: true,
-    accept: ".txtar,.go,.txt,.zip,.gz,.tgz,.tar,.bz2",
-    hidden: true,
-  });
+  /** It has no `accept`, because iOS is reported to disable the files whose extension it does not know, as .txtar. */
+  #filePicker = h("input", { type: "file", multiple: true, hidden: true });
 
   constructor(readonly workspace: Workspace) {
     this.#filePicker.addEventListener("change", () => void this.#open([...this.#filePicker.files!]));
@@ -64,7 +60,7 @@ export class Importer {
    * are added to the current files. `name` is what the student has chosen.
    */
   async #import(name: string, given: readonly InputFile[], alone = false): Promise<void> {
-    const { files } = this.workspace.model;
+    const { files, gaps, runs } = this.workspace.model;
     try {
       const { files: found, whole, notes } = await this.workspace.reader.read(given);
       const duplicates = isWholeRaft(found, files.withoutService);
@@ -78,8 +74,9 @@ export class Importer {
         this.#isWholeRaft = duplicates; // do not offer the replacement again
       };
       if (whole || alone) {
-        await this.workspace.replaceRaft(found, `before ${name}`, `This is ${name}: ${namesOf(found)}.`, notes);
+        await this.workspace.replaceRaft(found, `before ${name}`, `This is ${name}.`, notes);
         files.activate(serviceIn(found, files.services));
+        if (!gaps.current()) runs.choose(runs.parts[0]!);
       } else if (duplicates) {
         this.#askWhole(name, () => given, button("Add it anyway", add));
       } else add();

@@ -9,6 +9,14 @@ function declaredNames(files: readonly SourceFile[]): Set<string> {
   return new Set(files.flatMap(({ text }) => namesIn(text)));
 }
 
+/** Returns the name of the file that declares the Raft's Make, or "". */
+export function fileOfMake(files: readonly SourceFile[]): string {
+  const found = files.filter((file) => !file.name.includes("/") && declaredNames([file]).has(".Make"));
+  // An earlier attempt may be excluded by a build constraint. One that names only a version excludes nothing.
+  const constraint = /^\/\/(go:build| \+build) (?!go1\.\d+$)/m;
+  return (found.find(({ text }) => !constraint.test(text)) ?? found[0])?.name ?? "";
+}
+
 /** A file with up to this many duplicate declarations is assumed to contain a mistake, rather than a complete Raft. */
 const maxAccidentalDuplicates = 2;
 

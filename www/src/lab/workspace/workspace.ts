@@ -7,10 +7,11 @@ import { at } from "../../ui/site";
 import { servePlan, type Plan } from "../../ui/disclosure";
 import { Emitter } from "../../ui/emitter";
 import { freshStart, noteCodeSetAside } from "../../ui/progress";
-import { serviceIn } from "../compile/packages";
+import { packagesImportedBy, serviceIn } from "../compile/packages";
 import { showChanges } from "../editor/changes";
 import type { CodeEditor } from "../editor/code-editor";
 import { NewerData } from "./indexed-db";
+import { folderOf } from "./file-names";
 import { follow } from "./follow";
 import { showIntroduction } from "../gaps/introduction";
 import type { Model } from "../model";
@@ -20,6 +21,7 @@ import type { SourceFile } from "../editor/source";
 import { pack, writeArchive } from "./work";
 import { endedSitting } from "./sittings";
 import { Sync } from "./sync";
+import { fileOfMake } from "./whole-raft";
 import { displacedService, stash, stashed, type Stored, type Version, type Work, WorkStore } from "./work-store";
 import type { Lab } from "../protocol";
 
@@ -186,7 +188,7 @@ export class Workspace {
 
   #show(work: Work): void {
     this.model.files.replace(work.files, work.open);
-    this.model.files.activate(work.service ?? "");
+    if (work.service !== undefined) this.model.files.activate(work.service);
     this.model.runs.restore(work.results, work.selected);
     this.model.gaps.restore(work.gaps);
     this.#replaced = work.replaced;
@@ -204,7 +206,8 @@ export class Workspace {
       ({ text } = this.model.files);
       written = await this.keepVersion(why);
     } while (text !== this.model.files.text); // an edit has arrived meanwhile
-    this.model.files.replace(files());
+    const next = files();
+    this.model.files.replace(next, fileOfMake(next));
     this.model.runs.clear();
     this.model.gaps.begin();
     this.#sayReplaced(words, written);
@@ -213,8 +216,8 @@ export class Workspace {
   }
 
   /**
-   * Replaces the Raft, along with any services that `given` includes. The student's other services are kept. Resolves
-   * to true if there was previous work.
+   * Replaces the Raft, along with any services that `given` includes. The student's other services are kept, with the
+   * packages that they import, but are inactive until they are opened. Resolves to true if there was previous work.
    */
   async replaceRaft(
     given: readonly SourceFile[],
@@ -225,7 +228,15 @@ export class Workspace {
     if (given.length === 0) throw new Error("it contains no files");
     const { files, gaps } = this.model,
       folders = this.#servicesBesides(given);
-    const kept = () => this.editor.edited.filter(({ name }) => folders.includes(files.folderOf(name)));
+    const kept = () => {
+      const { edited } = this.editor,
+        services = edited.filter(({ name }) => folders.includes(files.folderOf(name))),
+        needed = packagesImportedBy(services, edited),
+        isMissing = (folder: string) => !given.some(({ name }) => folderOf(name) === folder);
+      return edited.filter(
+        (file) => services.includes(file) || (needed.has(folderOf(file.name)) && isMissing(folderOf(file.name))),
+      );
+    };
     const written = await this.#replace(() => [...given, ...kept()], why, words);
     if (folders.includes(files.folder)) gaps.resume("");
     if (folders.includes(files.service)) files.activate(serviceIn(given, files.services));
@@ -241,7 +252,7 @@ export class Workspace {
     return files.services.filter((folder) => has(files.list, folder) && !has(given, folder));
   }
 
-  /** Shows a notice, and offers to remove the kept services: one that does not fit the new Raft breaks the build. */
+  /** Shows a notice, and offers to remove the kept services, which may not fit the new Raft. */
   #sayKept(words: string, folders: readonly string[]): void {
     if (folders.length === 0) return this.say(words);
     const list = new Intl.ListFormat("en").format(folders.map((folder) => `${folder}/`));
