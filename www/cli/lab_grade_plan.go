@@ -143,6 +143,12 @@ func (c *gradedClass) printPoints() {
 	}
 	fmt.Fprintf(c.out, "Tests: %d, for %v points; %s.\n", len(p.ByTest), p.Total(), rule)
 	c.printRuns()
+	if p.Delays {
+		fmt.Fprintln(c.out, "Delays count: two of three runs model a busy computer, so code that passes go test can "+
+			"lose points.")
+	} else {
+		fmt.Fprintln(c.out, `No run has delays, as in go test; "delays count" in points.txt adds them.`)
+	}
 	if p.Course == nil {
 		fmt.Fprintln(c.out,
 			"These are tabraft's built-in versions of the course's tests; -course uses your own test files.")

@@ -264,3 +264,12 @@ func TestExampleIsWrittenToThePointsFileAndNeverReplacesIt(t *testing.T) {
 		t.Error(status, errs)
 	}
 }
+
+func TestPlanSaysWhetherDelaysCount(t *testing.T) {
+	for setting, want := range map[string]string{"": "No run has delays", "delays count\n": "Delays count: "} {
+		dir := classFolder(t, map[string]string{"points.txt": setting + "3A 100\n"})
+		if _, out, errs := lab(t, "grade", "-plan", dir); !strings.Contains(out, want) {
+			t.Errorf("%q: %s%s", setting, out, errs)
+		}
+	}
+}

@@ -130,9 +130,9 @@ func TestGradingGuide(t *testing.T) {
 		write(fmt.Sprintf(folder, "C_9", "raft/"+name), text)
 		write(fmt.Sprintf(folder, "C_9", "raft_old/"+name), text+"// old\n")
 	}
-	flaky := sample.Checkout(t, "../..", "delayed-append-truncates").
-		Replace(t, "max(next, rf.matchIndex[peer]+1)", "next")
-	write(fmt.Sprintf(folder, "B_8", "lab3.zip"), string(flaky.Zip(t)))
+	faulty := sample.Checkout(t, "../..", "").
+		Replace(t, "matched(peer, args.PrevLogIndex+", "matched(peer, rf.nextIndex[peer]-1+")
+	write(fmt.Sprintf(folder, "B_8", "lab3.zip"), string(faulty.Zip(t)))
 	write("worksheet.csv", "Identifier,Full name,Grade,Maximum Grade\n"+
 		"Participant 7,Student A,,50.00\nParticipant 8,Student B,,50.00\nParticipant 9,Student C,,50.00\n")
 	followGuide(t, home, func(b doctest.Block) {

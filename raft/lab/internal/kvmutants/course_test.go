@@ -13,7 +13,7 @@ import (
 	"tabraft/raft/testkit/tier"
 )
 
-// judge runs the Test of each service as a student would, with the first seed of grading.
+// judge runs the Test of each service as a student would, with a seed that has delays.
 func judge(t *testing.T, services []Service, check func(Service, builder.Result)) {
 	programs, err := Build(t.Context(), "../../../..", t.TempDir(), services)
 	must.Succeed(t, err)

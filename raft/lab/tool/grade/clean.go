@@ -59,7 +59,7 @@ func (c *Course) CheckClean(ctx context.Context, p *Points) error {
 			continue
 		}
 		limited, stop := context.WithTimeout(ctx, starterTestTimeout)
-		r, err := program.Run(limited, test.Name, firstSeed)
+		r, err := program.Run(limited, test.Name, p.seed(0))
 		stop()
 		if ctx.Err() != nil || err != nil && !errors.Is(err, context.DeadlineExceeded) {
 			return cmp.Or(ctx.Err(), err)

@@ -48,6 +48,9 @@ func (m *Scorecard) disclosed(step disclosure.Step) *Scorecard {
 		}
 		own.Failure, own.Beyond = run(t.Failure), run(t.Beyond)
 		own.RaceCheck = t.RaceCheck.disclosed(step)
+		if step.Has(disclosure.Seed) {
+			own.WithoutDelays = t.WithoutDelays
+		}
 		if step.Has(disclosure.Rule) {
 			own.Blame, own.TextbookPassed = t.Blame, t.TextbookPassed
 		}

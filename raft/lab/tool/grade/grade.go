@@ -18,6 +18,7 @@
 //	zero.go         decides between 0 points and an empty grade
 //	blame.go        repeats a service's failures on another Raft
 //	runs.go         decides how often a test runs; schedule.go predicts that for the plan
+//	delays.go       chooses the seeds, and notices a failure that needs the lab's delays
 //	realtime.go     notices code that virtual time cannot judge
 //	worker.go       drives a sandbox process and enforces time limits
 //	host.go         the sandbox process; disk.go is its file system

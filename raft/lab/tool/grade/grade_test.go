@@ -345,7 +345,7 @@ func checkOutputs(t *testing.T, dir string, submissions []*Submission, all []*Sc
 	}
 	if err := json.Unmarshal([]byte(read("marks/vera/results.json")), &gradescope); err != nil || gradescope.Score != 0 || len(gradescope.Tests) != 2 ||
 		gradescope.Tests[0].Status != "failed" || gradescope.Tests[0].MaxScore != 5 ||
-		!strings.Contains(gradescope.Tests[0].Output, "/lab/#test=InitialElection2A&seed=3000001&work=") {
+		!strings.Contains(gradescope.Tests[0].Output, "/lab/#test=InitialElection2A&seed=3000003&work=") {
 		t.Errorf("%+v, %v", gradescope, err)
 	}
 	if text := read("marks/junit.xml"); strings.Count(text, "<testsuite ") != len(submissions) ||

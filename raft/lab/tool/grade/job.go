@@ -94,6 +94,9 @@ func (j *job) test(ctx context.Context) error {
 	if err := j.checkRaces(ctx); err != nil {
 		return err
 	}
+	if err := j.repeatWithoutDelays(ctx, w.program); err != nil {
+		return err
+	}
 	group.tests, m.Lines = m.Tests, j.source.lines(m.Tests)
 	return nil
 }

@@ -40,6 +40,8 @@ type Points struct {
 	Reliable float64
 	// Findings makes a run fail if the lab's own checks find a violation, even though the course's test passes.
 	Findings bool
+	// Delays makes two of three runs model a busy computer. See delays.go.
+	Delays bool
 	// Races says whether tests are checked for data races, and whether a race costs points.
 	Races RaceSetting
 	// ByTest has the points of each test, by ID. Other tests do not run.
@@ -52,6 +54,9 @@ const exampleHeader = `# Points for %s. Edit as needed.
 runs auto      # run each test 8 or 12 times, and up to 20 after a failure; or a fixed number, such as 20
 reliable 95%%   # a test counts if at least 95%% of its runs pass; 0%% gives proportional credit
 findings shown # findings beyond the course's tests cost no points; count makes them fail the run
+
+# Runs that model a busy computer expose more bugs, but can cost points for code that passes go test.
+# delays count
 `
 
 // exampleService follows exampleHeader in the examples for services.
@@ -214,7 +219,7 @@ func ParsePoints(c *Course, file []byte) (*Points, error) {
 }
 
 func isSetting(name string) bool {
-	settings := []string{"service", "year", "raft", "runs", "reliable", "findings", "races"}
+	settings := []string{"service", "year", "raft", "runs", "reliable", "findings", "races", "delays"}
 	return slices.Contains(settings, strings.ToLower(name))
 }
 
@@ -243,6 +248,10 @@ func (p *Points) parseSetting(name, value string) error {
 	case "findings":
 		if p.Findings = value == "count"; !p.Findings && value != "shown" {
 			return errors.New("findings must be shown or count")
+		}
+	case "delays":
+		if p.Delays = value == "count"; !p.Delays {
+			return errors.New("delays must be count; without the line, no run has delays")
 		}
 	case "races":
 		if p.Races = RaceSetting(value); p.Races != RacesShown && p.Races != RacesCount {
@@ -300,7 +309,7 @@ func (p *Points) Cases() (cases []suite.Case) {
 
 // key encodes the settings that affect test results, so that saved results are discarded when those settings change.
 func (p *Points) key() (key string) {
-	key = fmt.Sprint(" ", firstSeed)
+	key = fmt.Sprint(" ", p.seed(0))
 	if p.Service != "" {
 		key += fmt.Sprintf(" %s %d %v", p.Service, p.Year, p.UseTextbook)
 	}

@@ -137,7 +137,7 @@ func joinCells(rows [][]string) (lines []string) {
 
 // keyword matches a word that looks like a part, a test or a setting, even a misspelled one.
 var keyword = regexp.MustCompile(`(^|[ ,;])([1-5][A-Da-d]|[A-Da-d]|Test[A-Z]\w*|` +
-	`(?i:runs|reliable|service|findings|races))([ ,;]|$)`)
+	`(?i:runs|reliable|service|findings|races|delays))([ ,;]|$)`)
 
 // isTitle reports whether a line is a title or a table header, which is skipped instead of parsed.
 func (l pointsLine) isTitle(p *Points) bool {

@@ -75,7 +75,7 @@ func (j *job) checkRaces(ctx context.Context) error {
 		}
 		r, err := builder.Result{}, buildErr
 		if err == nil {
-			r, err = w.run(ctx, runner.Request{Test: t.ID, Seed: firstSeed, Mode: suite.CourseOnly})
+			r, err = w.run(ctx, runner.Request{Test: t.ID, Seed: j.Points.seed(0), Mode: suite.CourseOnly})
 		}
 		if ctx.Err() != nil {
 			return ctx.Err()

@@ -36,10 +36,10 @@ func (t *Test) mayFailOnlyInVirtualTime() bool {
 func nearlyAllFail(passed, runs int) bool { return 10*passed <= max(runs, virtualRuns) }
 
 // compareClocks sets Untested if virtual time cannot judge a test. Its runs do not count toward the points.
-func (t *Test) compareClocks(passes func(seed uint64, real bool) (bool, error)) error {
+func (t *Test) compareClocks(passes func(run int, real bool) (bool, error)) error {
 	passed, runs := t.Passed, t.Runs
 	for ; runs < virtualRuns && nearlyAllFail(passed, runs); runs++ {
-		ok, err := passes(uint64(firstSeed+runs), false)
+		ok, err := passes(runs, false)
 		if err != nil {
 			return err
 		}
@@ -52,7 +52,7 @@ func (t *Test) compareClocks(passes func(seed uint64, real bool) (bool, error)) 
 		return nil
 	}
 	for run := range realRuns {
-		if ok, err := passes(uint64(firstSeed+run), true); !ok {
+		if ok, err := passes(run, true); !ok {
 			t.Confirmed = true
 			return err
 		}
@@ -70,7 +70,8 @@ func (j *job) compareClocks(ctx context.Context, w *worker) error {
 			if err := j.buildOnce(ctx, w); err != nil {
 				return err
 			}
-			err := t.compareClocks(func(seed uint64, real bool) (bool, error) {
+			err := t.compareClocks(func(run int, real bool) (bool, error) {
+				seed := j.Points.seed(run)
 				r, err := w.run(ctx, runner.Request{Test: t.ID, Seed: seed, Real: real, Mode: suite.CourseOnly})
 				if noResult := (*noResultError)(nil); errors.As(err, &noResult) {
 					return false, nil

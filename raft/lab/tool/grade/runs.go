@@ -17,8 +17,6 @@ const (
 	// faultSample is the sample of a test with lost messages, partitions or crashes, and of any test that the lab does
 	// not know. faultFreeSample is the sample of the others. See Detection for what they notice.
 	faultSample, faultFreeSample = 12, 8
-	// firstSeed is the first seed of every test. From there on, runs have all of the lab's delays.
-	firstSeed = suite.FirstLate
 )
 
 // sample returns how often a test runs if all its runs pass.

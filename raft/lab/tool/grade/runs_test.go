@@ -141,8 +141,8 @@ func TestRealTimeOnlyNoticesWhatVirtualTimeCannotJudge(t *testing.T) {
 				results := randomResults(random, test.virtual)
 				got := simulate(fresh, p.rounds(false), results)
 				if before := *got; got.mayFailOnlyInVirtualTime() {
-					must.Succeed(t, got.compareClocks(func(seed uint64, real bool) (bool, error) {
-						return real && random.Float64() >= test.real || !real && results[seed-firstSeed] == '.', nil
+					must.Succeed(t, got.compareClocks(func(run int, real bool) (bool, error) {
+						return real && random.Float64() >= test.real || !real && results[run] == '.', nil
 					}))
 					if got.Runs != before.Runs || got.Passed != before.Passed {
 						t.Fatalf("%s: real time has changed the results to %+v", results, got)

@@ -47,6 +47,8 @@ type Test struct {
 	Failure        *builder.Result `json:"failure,omitempty"`
 	Blame          *runner.Blame   `json:"blame,omitempty"`
 	TextbookPassed int             `json:"ours,omitempty"`
+	// WithoutDelays is set once a failed test has been repeated on seeds without delays. See delays.go.
+	WithoutDelays *Repetition `json:"withoutDelays,omitempty"`
 	// Beyond is the first run with a finding, which is a violation that the course's test does not check.
 	Beyond *builder.Result `json:"beyond,omitempty"`
 	// RaceCheck is the result of the extra run with the race detector, or nil. See races.go.

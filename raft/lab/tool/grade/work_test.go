@@ -73,13 +73,13 @@ func TestEndlessRetriesAreStoppedEarlyButSlowBackupPasses(t *testing.T) {
 		`next := rf.backUp(args, reply); if storm == "slow backup" { next = args.PrevLogIndex }`)
 	raft["src/raft/storm.go"] = stormFile
 	run := nativeRunner(t, filepath.Join(raft.Write(t), "src", "raft"))
-	r := run("BasicAgree", firstSeed, "lost log")
+	r := run("BasicAgree", suite.FirstLate, "lost log")
 	if r.Failure == nil || !strings.Contains(r.Failure.Message, "RPCs without applying index") || r.RPCs > 20_000 ||
 		!strings.Contains(r.Failure.Message, "were AppendEntries from leader.go:") {
 		t.Errorf("with a lost log, after %d RPCs: %s", r.RPCs, r.Text(""))
 	}
 	for _, test := range []string{"Backup", "ReliableChurn"} {
-		if r := run(test, firstSeed, "slow backup"); r.Verdict != suite.Passed {
+		if r := run(test, suite.FirstLate, "slow backup"); r.Verdict != suite.Passed {
 			t.Errorf("backing up one entry at a time, %s: %s", test, r.Text(""))
 		}
 	}

@@ -45,10 +45,10 @@ func (w *worker) limits() (stall, total time.Duration) {
 	return stall >> min(w.timeouts.stalled.Load(), 3), w.Limit >> min(w.timeouts.overlong.Load(), 5)
 }
 
-// runTest runs a test with consecutive seeds as long as needsRun asks for more.
+// runTest runs a test with one seed after another, as long as needsRun asks for more.
 func (w *worker) runTest(ctx context.Context, t *Test, needsRun func(*Test) bool) error {
 	for needsRun(t) && t.Untested == "" {
-		seed := uint64(firstSeed + t.Runs)
+		seed := w.Points.seed(t.Runs)
 		r, err := w.judge(ctx, t, seed)
 		switch noResult := (*noResultError)(nil); {
 		case err == nil:

@@ -173,6 +173,9 @@ func (t *Test) describe() string {
 	if t.Failure != nil {
 		text += "\n" + t.Failure.Text("") + fmt.Sprintf("\nSeed %d reproduces it.", t.Failure.Seed)
 	}
+	if t.WithoutDelays != nil && t.WithoutDelays.Note != "" {
+		text += "\n" + t.WithoutDelays.Note
+	}
 	if t.Blame != nil {
 		text += "\n" + t.Blame.Text
 	}

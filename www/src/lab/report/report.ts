@@ -45,6 +45,7 @@ interface Test {
   failure?: Run;
   beyond?: Run;
   blame?: { text: string };
+  withoutDelays?: { note?: string };
   raceCheck?: { counts?: boolean };
 }
 interface Run {
@@ -259,6 +260,7 @@ function reports(card: Scorecard, runs: [Test, Run, Failure][]): HTMLDetailsElem
       {},
       h("summary", {}, `${test.title} `, h("small", {}, `${test.passed} of ${test.runs} runs passed${same}`)),
       ...explanation(card, failure),
+      ...(test.withoutDelays?.note && run === test.failure ? [h("p", {}, test.withoutDelays.note)] : []),
       ...(test.blame && run === test.failure ? [h("p", {}, test.blame.text)] : []),
       h(
         "p",
