@@ -32,9 +32,22 @@ func (p *Package) RaftBelow() string {
 	return raft
 }
 
+// textbookFolder returns the folder from which a service imports its Raft, whether or not a Raft is there, or "".
+func (p *Package) textbookFolder() string {
+	service := p.inModule()
+	absent, isAbsent := service.AbsentRaft()
+	if !isAbsent {
+		return p.RaftBelow()
+	}
+	if folder, inModule := strings.CutPrefix(absent.Path, p.module()+"/"); inModule {
+		return folder
+	}
+	return absent.Folder
+}
+
 // buildOnTextbook is like Build, with the textbook's Raft in place of the student's.
 func (p *Package) buildOnTextbook(ctx context.Context, out string) error {
-	below := p.RaftBelow()
+	below := p.textbookFolder()
 	if below == "" {
 		return ErrNoRaftBelow
 	}
@@ -139,10 +152,10 @@ func applyMsgFields(files []*ast.File) (names []string) {
 
 // expectsSavedSnapshot reports whether no package of the service reads the saved snapshot.
 func (p *Package) expectsSavedSnapshot() bool {
-	service := p.inModule()
+	service, raft := p.inModule(), p.textbookFolder()
 	folders := []string{service.Folder}
 	for _, d := range service.Dependencies {
-		if d.Folder != "" && d.Folder != service.Raft {
+		if d.Folder != "" && d.Folder != raft {
 			folders = append(folders, d.Folder)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout/sample"
+	"tabraft/raft/lab/tool/gaps"
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
@@ -79,6 +80,20 @@ func TestTextbookOffersWhatServicesExpectOfTheirOwnRaft(t *testing.T) {
 			t.Errorf("%s: %s", r.Test, r.Text(""))
 		}
 	}
+}
+
+func TestTextbookNeedsNoRaftOfTheStudents(t *testing.T) {
+	tier.Lab(t)
+	check := func(name string, files sample.Files, folder, test string) {
+		if r := buildService(t, files, folder, test, true).run(t); r.Verdict != suite.Passed {
+			t.Errorf("%s: %s", name, r.Text(""))
+		}
+	}
+	for name, files := range sample.Checkout(t, root, "").WithoutRaft("src/raft") {
+		check(name, files, "src/kvraft", "SnapshotRPC")
+	}
+	check("2025", sample.Services(t, root).WithoutRaft("src/raft1")["missing"], "src/kvraft1/rsm", "Snapshot4C")
+	check("the page", sample.Page(t, root, gaps.Plain).WithoutRaft(".")["missing"], "kvraft", "SnapshotRPC")
 }
 
 // The textbook makes up for this bug, which must not turn the blame on a correct Raft.

@@ -22,8 +22,10 @@ type RefusedError struct{ Why string }
 func (e *RefusedError) Error() string { return e.Why }
 
 // FindDefect returns the first error in a package as it was submitted, or nil. borrowed has the files that a course
-// supplies, by the folder of the submission that lacks them.
-func FindDefect(ctx context.Context, p submission.Package, borrowed map[string][]string) *defect.Defect {
+// supplies, by the folder of the submission that lacks them. If onTextbook is set, a service need not have a Raft.
+func FindDefect(
+	ctx context.Context, p submission.Package, borrowed map[string][]string, onTextbook bool,
+) *defect.Defect {
 	var installation defect.Installation
 	out, err := toolchain.Output(ctx, toolchain.Command(ctx, os.TempDir(), "env", "-json", "GOROOT", "GOVERSION"))
 	if err != nil || json.Unmarshal(out, &installation) != nil {
@@ -40,7 +42,7 @@ func FindDefect(ctx context.Context, p submission.Package, borrowed map[string][
 			supplied[folder] = append(slices.Clip(supplied[folder]), work.Files[name])
 		}
 	}
-	return defect.Find(installation, p, supplied)
+	return defect.Find(installation, p, supplied, onTextbook)
 }
 
 // Attribute returns the error to show for a *BuildError or a *RefusedError of the package, which says whose fault it
@@ -51,7 +53,7 @@ func (p *Package) Attribute(ctx context.Context, err error) error {
 	if !errors.As(err, &refused) && (!errors.As(err, &built) || isUnchanged) {
 		return err
 	}
-	found := FindDefect(ctx, p.From.Package, nil)
+	found := FindDefect(ctx, p.From.Package, nil, p.OnTextbook)
 	switch {
 	case found != nil && found.Compiles:
 		return errors.New(found.Text)
@@ -65,6 +67,9 @@ func (p *Package) Attribute(ctx context.Context, err error) error {
 	}
 	if p.OnTextbook {
 		what, remedy = "the textbook Raft", "Omit -textbook to use your own Raft."
+		if p.From.Raft == "" {
+			remedy = "Add the Raft that it was written for, and omit -textbook."
+		}
 	}
 	return errors.New("the lab cannot fit this code to " + what + ", and has found no error in the code itself:\n" +
 		cause + "\n" + remedy)

@@ -92,7 +92,7 @@ func TestOnlyAnErrorInTheStudentsOwnCodeIsADefect(t *testing.T) {
 		},
 	} {
 		p := submission.At(os.DirFS(c.files.Write(t)), c.folder)
-		found, mod := builder.FindDefect(t.Context(), p, nil), p.Resolver().Mod
+		found, mod := builder.FindDefect(t.Context(), p, nil, false), p.Resolver().Mod
 		isProof := found != nil && (mod == nil || !found.MayBeValidIn(mod.Go.Version, ""))
 		if isProof != (c.want != "") || isProof && !strings.Contains(found.Text, c.want) {
 			t.Errorf("%s: %+v, want %q", name, found, c.want)

@@ -24,6 +24,9 @@ func (j *job) blame(ctx context.Context) error {
 	if j.Points.Service == "" || j.Points.Course != nil {
 		return nil
 	}
+	if j.source.Raft == "" && j.Points.UseTextbook { // there is no other Raft to try
+		return nil
+	}
 	if j.Points.UseTextbook {
 		return j.runOnOwnRaft(ctx)
 	}

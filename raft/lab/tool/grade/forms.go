@@ -67,7 +67,8 @@ func (ch *chooser) isMixed(c candidate) bool {
 // lacksPackage reports whether a service cannot be tested without a package that was not submitted, and records that
 // in the Selection.
 func (p *Points) lacksPackage(service *staged, s *Selection) bool {
-	missing := service.Missing()
+	missing := p.missing(service)
+	absent, lacksRaft := service.AbsentRaft()
 	switch {
 	case service.Kind == "" || service.IsStarter():
 		return false
@@ -77,6 +78,12 @@ func (p *Points) lacksPackage(service *staged, s *Selection) bool {
 			return false
 		}
 		s.Problem = "its Raft was not submitted, and the course has only the starter code"
+	case lacksRaft && p.UseTextbook && !slices.ContainsFunc(missing, isInFolder):
+		return false
+	case lacksRaft && len(missing) == 0:
+		s.Problem = fmt.Sprintf("it imports %s, which has no Raft", absent.Path)
+		s.Remedy, s.Fix = `grade it with "raft ours" in points.txt`, "add the Raft"
+		return true
 	case service.Raft == "" && p.UseTextbook && len(missing) == 0:
 		s.Problem = "it imports no Raft that tabraft's could replace"
 	case service.Raft == "" && len(missing) > 0, slices.ContainsFunc(missing, isInFolder):
@@ -87,6 +94,14 @@ func (p *Points) lacksPackage(service *staged, s *Selection) bool {
 	s.setFix("add the Raft and the other packages that the service imports, each in its own folder, " +
 		"and go.mod if the work has one")
 	return true
+}
+
+// missing returns the import paths of the packages that a submission lacks, and that the tests need.
+func (p *Points) missing(s *staged) []string {
+	absent, _ := s.AbsentRaft()
+	return slices.DeleteFunc(s.Missing(), func(at string) bool {
+		return p.UseTextbook && path.Base(at) == path.Base(absent.Path)
+	})
 }
 
 // isInFolder reports whether an import path has several elements. One without may be a mistyped standard package.

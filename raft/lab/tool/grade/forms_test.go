@@ -131,6 +131,18 @@ func TestWorkInAnotherFormOrLayoutGetsNoZero(t *testing.T) {
 	}
 }
 
+func TestPlanTakesAServiceWithoutARaftOnlyWithRaftOurs(t *testing.T) {
+	wants := map[bool]string{true: "graded: src/kvraft", false: "no grade: it imports example.edu/ds/raft"}
+	for form, files := range checkoutWith(t).WithoutRaft("src/raft") {
+		for ours, want := range wants {
+			got := selectionOf(t, &Points{Service: course.KVRaft, UseTextbook: ours}, files)
+			if !strings.Contains(got, want) {
+				t.Errorf("%s, raft ours %v: %s", form, ours, got)
+			}
+		}
+	}
+}
+
 func TestServiceNeverRunsOnTheCoursesStarterRaft(t *testing.T) {
 	tier.Lab(t)
 	const root = "../../../.."

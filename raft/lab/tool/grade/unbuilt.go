@@ -33,7 +33,7 @@ func (j *job) explainBuildError(ctx context.Context, err error) {
 	if m.proof == hasDefect {
 		return
 	}
-	if missing := j.source.Missing(); len(missing) > 0 && j.Points.Course == nil { // a course may supply them
+	if missing := j.Points.missing(j.source); len(missing) > 0 && j.Points.Course == nil { // a course may supply them
 		m.Problem = fmt.Sprintf("it imports %s, which is not in the submission", strings.Join(missing, " and "))
 		m.setFix("add that package to the submission")
 		return
@@ -85,7 +85,7 @@ func (j *job) findDefect(ctx context.Context) *newerGo {
 			borrowed = p.BorrowedTexts()
 		}
 	}
-	m, defect := j.card, builder.FindDefect(ctx, j.source.Package, borrowed)
+	m, defect := j.card, builder.FindDefect(ctx, j.source.Package, borrowed, j.Points.UseTextbook)
 	if defect == nil {
 		return nil
 	}
@@ -164,6 +164,9 @@ func (j *job) explainMisfit(ctx context.Context, errors string) (cause string) {
 			return "it lacks " + name + ", which the course's starter code has and its tests call:"
 		}
 		return "it has no error of its own, but does not compile with the course's files:"
+	case j.Points.UseTextbook && j.source.Raft == "":
+		m.Remedy = "read the submission, which may rely on more than tabraft's Raft offers, and enter the grade yourself"
+		return "it has no error of its own, but does not compile on tabraft's Raft:"
 	case j.Points.UseTextbook && j.build(ctx, j.source, filepath.Join(j.dir, otherRaftProgram), false) == nil:
 		m.Remedy = `grade it with "raft theirs" in points.txt`
 		return "it compiles on its own Raft, but not on tabraft's:"

@@ -132,6 +132,54 @@ func TestFailureOfRaftOursIsNotTheStudents(t *testing.T) {
 	})
 }
 
+func TestRaftOursNeedsNoRaftOfTheStudents(t *testing.T) {
+	tier.Lab(t)
+	const applies = "		kv.apply(msg.Command.(Op))\n"
+	class := map[string]outcome{}
+	add := func(name string, files sample.Files, want ...string) {
+		for form, files := range files.WithoutRaft("src/raft") {
+			if form == "stub" || tier.Enabled("nightly") {
+				class[name+"-"+form] = gets(files, want...)
+			}
+		}
+	}
+	add("correct", checkoutWith(t), "[1]")
+	add("typo", checkoutWith(t, applies, "aply()\n"+applies), "[0]", "undefined: aply")
+	add("other-raft", checkoutWith(t, applies, "kv.rf.Mine()\n"+applies), "[empty]", "does not compile on tabraft's Raft")
+	handout := checkoutWith(t)
+	handout["src/kvraft/server.go"], handout["src/kvraft/client.go"] = handoutServer, handoutClient
+	add("handout", handout, "[0]", "starter code")
+	checkGrades(t, nil, "service kvraft\nyear COS-418\nraft ours\nTestUnreliableOneKey 1\n", class)
+}
+
+// The starter code of a key/value service.
+const (
+	handoutServer = `package kvraft
+
+import ("example.edu/ds/labrpc"; "example.edu/ds/raft")
+
+type KVServer struct{ rf *raft.Raft }
+
+func (kv *KVServer) Get(args *int, reply *int) {}
+func (kv *KVServer) Kill()                     { kv.rf.Kill() }
+
+func StartKVServer(servers []*labrpc.ClientEnd, me int, persister *raft.Persister, maxraftstate int) *KVServer {
+	return &KVServer{raft.Make(servers, me, persister, make(chan raft.ApplyMsg))}
+}
+`
+	handoutClient = `package kvraft
+
+import "example.edu/ds/labrpc"
+
+type Clerk struct{}
+
+func MakeClerk([]*labrpc.ClientEnd) *Clerk { return &Clerk{} }
+func (*Clerk) Get(key string) string       { return "" }
+func (*Clerk) Put(key, value string)       {}
+func (*Clerk) Append(key, value string)    {}
+`
+)
+
 func TestZeroNeedsProofWithACourse(t *testing.T) {
 	tier.Lab(t)
 	c, err := OpenCourse(t.Context(), sample.Clean(t, moduleRoot).Write(t))

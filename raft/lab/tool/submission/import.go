@@ -81,6 +81,7 @@ func (p Package) Import(module string, services ...Package) (*Work, error) {
 		Resolver: NewResolver(checkout, folder), from: checkout, folder: folder, module: module,
 		work: &Work{Files: map[string]string{}, Folders: map[string]string{".": folder}}, services: map[string]string{},
 	}
+	_, t.lacksRaft = p.AbsentRaft()
 	for _, service := range services {
 		t.services[relative(service.Folder, p.Root)] = string(service.Kind)
 	}
@@ -173,7 +174,9 @@ type importer struct {
 	module   string
 	// language is the Go version of a course's checkout. It is empty for files that are written for the lab.
 	language string
-	work     *Work
+	// lacksRaft is set for a service whose Raft is absent: see Package.AbsentRaft.
+	lacksRaft bool
+	work      *Work
 }
 
 // separate returns the student's own files, and adds the course's files to Omitted.
@@ -248,6 +251,12 @@ func (t *importer) mapImports(f *file) error {
 			if err := t.importPackage(folder); err != nil {
 				return err
 			}
+			continue
+		}
+		if t.lacksRaft && namesRaft(at) && !t.isExternal(at) {
+			// Inside the module, the textbook can take the place of this Raft.
+			f.replace(i.Path, strconv.Quote(t.module+"/raft"))
+			t.advise("Its Raft, %q, is not here. Until you add it, test the service with -textbook.", at)
 			continue
 		}
 		if first, _, _ := strings.Cut(at, "/"); strings.Contains(first, ".") {

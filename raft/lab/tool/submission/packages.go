@@ -123,6 +123,21 @@ func (p Package) Missing() (paths []string) {
 	return paths
 }
 
+// AbsentRaft returns a service's import of a Raft that is not among its Files. In assignment 5 of COS-418, which is
+// graded on the staff's Raft, the imported folder has only helpers, or a stub, or is missing.
+func (p Package) AbsentRaft() (d Dependency, found bool) {
+	i := slices.IndexFunc(p.Dependencies, func(d Dependency) bool { return namesRaft(d.Path) })
+	if p.Kind == "" || p.Raft != "" || i < 0 {
+		return Dependency{}, false
+	}
+	return p.Dependencies[i], true
+}
+
+// namesRaft reports whether an import path ends in the name that a course or the page gives to the Raft.
+func namesRaft(importPath string) bool {
+	return slices.Contains([]string{"raft", "raft1", Module}, path.Base(importPath))
+}
+
 // isRemote reports whether an import path begins with a host's name. The module 6.5840 has a dot too, but no letter.
 func isRemote(importPath string) bool {
 	first, _, _ := strings.Cut(importPath, "/")

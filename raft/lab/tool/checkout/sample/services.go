@@ -1,6 +1,7 @@
 package sample
 
 import (
+	"maps"
 	"path"
 	"strings"
 	"testing"
@@ -46,4 +47,20 @@ func Services(t *testing.T, root string) Files {
 func (f Files) With(name, text string) Files {
 	f[name] += text
 	return f
+}
+
+// WithoutRaft returns the forms in which COS-418 collects a service, by name. The Raft's folder has only the course's
+// helpers, or also the stub that the course's script writes, or is missing.
+func (f Files) WithoutRaft(folder string) map[string]Files {
+	helpers, missing := Files{}, Files{}
+	for name, text := range f {
+		switch base := path.Base(name); {
+		case path.Dir(name) != folder:
+			helpers[name], missing[name] = text, text
+		case base == "config.go", base == "persister.go", base == "course_test.go":
+			helpers[name] = text
+		}
+	}
+	stub := maps.Clone(helpers).With(folder+"/raft.go", "//go:binary-only-package\n\npackage raft\n")
+	return map[string]Files{"helpers": helpers, "stub": stub, "missing": missing}
 }

@@ -32,6 +32,8 @@ type checker struct {
 	supplied map[string][]string
 	// isFromCourse is set if the code was written for a course's packages, and not for the lab's.
 	isFromCourse bool
+	// absentRaft is the import for which the textbook stands in, or zero.
+	absentRaft submission.Dependency
 
 	language string // the version of Go for the student's files
 	context  build.Context
@@ -133,6 +135,8 @@ func (c *checker) ofLab(importPath string) *types.Package {
 // imported returns a package that the student's package in a folder imports, or nil.
 func (c *checker) imported(importPath, from string) *types.Package {
 	switch folder := c.resolver.Resolve(importPath, from); {
+	case c.isAbsentRaft(importPath):
+		return nil
 	case folder != "":
 		return c.own(folder)
 	case submission.IsOfLab(importPath):
@@ -143,6 +147,11 @@ func (c *checker) imported(importPath, from string) *types.Package {
 		return nil
 	}
 	return c.standard(importPath)
+}
+
+// isAbsentRaft compares only the last elements, because a relative import path depends on the importing folder.
+func (c *checker) isAbsentRaft(importPath string) bool {
+	return c.absentRaft.Path != "" && path.Base(importPath) == path.Base(c.absentRaft.Path)
 }
 
 // own returns the package in a folder of the submission, or nil. It records the first defect in the student's files.
@@ -242,7 +251,8 @@ func (c *checker) isCertain(e types.Error, file *ast.File, folder string, info *
 		switch {
 		case c.imported(importPath, folder) != nil:
 		case spec.Pos() <= e.Pos && e.Pos < spec.End():
-			return c.isMistyped(importPath, folder)
+			return !c.isAbsentRaft(importPath) && c.isMistyped(importPath, folder)
+		case c.isAbsentRaft(importPath) && e.Msg != "undefined: raft": // the name of this package is known
 		case strings.HasPrefix(e.Msg, "undefined: "): // it may be the name of the package that is not here
 			return false
 		}

@@ -74,13 +74,17 @@ func languageOf(release string) string {
 }
 
 // Find returns the first defect of a Raft or a service, or nil. supplied has the texts of files that stand in for
-// omitted ones, by the folder of the submission to which they belong.
-func Find(in Installation, p submission.Package, supplied map[string][]string) *Defect {
+// omitted ones, by the folder of the submission to which they belong. If onTextbook is set, a service need not have a
+// Raft. Nothing that depends on an absent one is a defect, because a course's Raft may offer more than the textbook's.
+func Find(in Installation, p submission.Package, supplied map[string][]string, onTextbook bool) *Defect {
 	c := newChecker(in.Root, p, supplied)
 	c.language = in.language()
+	if onTextbook {
+		c.absentRaft, _ = p.AbsentRaft()
+	}
 	folders := []string{p.Folder}
 	for _, d := range p.Dependencies {
-		if d.Folder != "" {
+		if d.Folder != "" && d.Folder != c.absentRaft.Folder {
 			folders = append(folders, d.Folder)
 		}
 	}

@@ -31,7 +31,7 @@ func TestErrorIsNoProofIfTheCodeMayNeedANewerGo(t *testing.T) {
 	} {
 		files := fstest.MapFS{"raft/raft.go": {Data: []byte("package raft\n\nfunc f() { " + c.statement + " }\n")}}
 		in := Installation{Root: strings.TrimSpace(string(goroot)), Release: c.installed}
-		found := Find(in, submission.At(files, "raft"), nil)
+		found := Find(in, submission.At(files, "raft"), nil, false)
 		if found == nil || found.MayBeValidIn(c.named, c.compilerErrors) != c.mayBeValid {
 			t.Errorf("%+v: %+v", c, found)
 		}
