@@ -81,6 +81,10 @@ func (c *gradedClass) makePlan(ctx context.Context) error {
 		c.printSelection(m.Identity, m.Selection)
 	}
 	fmt.Fprintln(c.out)
+	if lines := grade.ClassChoices(planned); len(lines) > 0 {
+		fmt.Fprintf(c.out, "To choose for the whole class, put one of these lines into %s:\n  %s\n",
+			grade.ChoicesFile, strings.Join(lines, "\n  "))
+	}
 	c.list("Not used, although most submissions have them", common)
 	c.list("Not used, because they belong to nobody", download.Skipped)
 	c.printPoints()

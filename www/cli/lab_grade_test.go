@@ -273,3 +273,25 @@ func TestPlanSaysWhetherDelaysCount(t *testing.T) {
 		}
 	}
 }
+
+func TestPlanSuggestsALineThatChoosesForTheClass(t *testing.T) {
+	files := map[string]string{}
+	for _, repository := range []string{"ann", "bo/cos418-bo", "cy/work/cos418"} {
+		for _, n := range []string{"3", "4"} {
+			raft := "package raft\n\ntype Raft [" + n + "]int\n\nfunc Make() {}\n"
+			files[repository+"/assignment"+n+"/src/raft/raft.go"] = raft
+		}
+	}
+	dir := t.TempDir()
+	must.Succeed(t, toolchain.WriteFiles(dir, files))
+	_, out, errs := lab(t, "grade", "-plan", dir)
+	const line = "*: assignment4/src/raft\n"
+	if !strings.Contains(out, "choices.txt:\n  *: assignment3/src/raft\n  "+line) {
+		t.Fatal(out, errs)
+	}
+	must.Succeed(t, toolchain.WriteFiles(dir, map[string]string{"choices.txt": line}))
+	_, out, errs = lab(t, "grade", "-plan", dir)
+	if strings.Count(out, "chooses assignment4/src/raft for the class") != 3 || strings.Contains(out, "*: ") {
+		t.Error(out, errs)
+	}
+}

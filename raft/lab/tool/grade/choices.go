@@ -4,51 +4,114 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"tabraft/raft/input"
+	"tabraft/raft/lab/tool/submission"
 )
 
 // ChoicesFile is the file beside the submissions in which the teacher chooses among a student's Rafts: see ReadChoices.
 const ChoicesFile = "choices.txt"
 
-// ReadChoices reads ChoicesFile, and sets the Choice of submissions. Each line has a student, a colon, and a path:
+// everybody stands for the whole class in ChoicesFile.
+const everybody = "*"
+
+// ReadChoices reads ChoicesFile, and sets the Choice of submissions. Each line has a student, a colon, and a path. One
+// line may choose for all students who have no line of their own:
 //
+//	*: assignment4/src/raft
 //	Jane Doe 1201: lab3.zip/src/raft
 func ReadChoices(file []byte, all []*Submission) error {
 	text, err := input.Text(file)
 	if err != nil {
 		return err
 	}
+	classChoice := ""
 	for i, line := range strings.Split(text, "\n") {
 		if line = strings.TrimSpace(line); line == "" || strings.HasPrefix(line, "#") {
 			continue
 		}
 		who, choice, ok := strings.Cut(line, ":")
-		is := func(name string) bool { return slices.Equal(words(name), words(who)) }
-		var matches []*Submission
-		for _, s := range all {
-			if folderOf(s) == strings.TrimSpace(who) {
-				matches = []*Submission{s}
-				break
-			}
-			if is(folderOf(s)) || is(s.Name) {
-				matches = append(matches, s)
-			}
-		}
-		switch {
+		who, choice = strings.TrimSpace(who), cmp.Or(strings.TrimSpace(choice), ".")
+		switch matches := submissionsOf(who, all); {
 		case !ok:
 			err = errors.New("expected a student, a colon and a path, as -plan prints them")
+		case who == everybody && classChoice != "":
+			err = errors.New("an earlier line already chooses for the class")
+		case who == everybody:
+			classChoice = choice
 		case len(matches) != 1:
 			err = fmt.Errorf("%d submissions have this name; copy the line that -plan prints", len(matches))
 		case matches[0].Choice != "":
 			err = errors.New("an earlier line already chooses for this student")
+		default:
+			matches[0].Choice = choice
 		}
 		if err != nil {
 			return fmt.Errorf("line %d, %q: %w", i+1, line, err)
 		}
-		matches[0].Choice = cmp.Or(strings.TrimSpace(choice), ".")
+	}
+	for _, s := range all {
+		s.classChoice = classChoice
 	}
 	return nil
+}
+
+// submissionsOf returns the submissions that a name in ChoicesFile can mean.
+func submissionsOf(who string, all []*Submission) (matches []*Submission) {
+	is := func(name string) bool { return slices.Equal(words(name), words(who)) }
+	for _, s := range all {
+		if folderOf(s) == who {
+			return []*Submission{s}
+		}
+		if is(folderOf(s)) || is(s.Name) {
+			matches = append(matches, s)
+		}
+	}
+	return matches
+}
+
+// matchingClassChoice returns the paths that a line for the class means. That is the path itself if the student has it,
+// and otherwise all that end in it, because a repository may lie in an archive or a folder with the student's name.
+func matchingClassChoice(paths []string, choice string) []string {
+	if i := slices.IndexFunc(paths, func(name string) bool { return samePath(name, choice) }); i >= 0 {
+		return paths[i : i+1]
+	}
+	return slices.DeleteFunc(slices.Clone(paths), func(name string) bool {
+		return !strings.HasSuffix(submission.EntryName(name), "/"+submission.EntryName(choice))
+	})
+}
+
+// ClassChoices returns the lines for the whole class that the plan suggests. Each decides for several students who have
+// no grade, and names a folder that most students have.
+func ClassChoices(all []*Scorecard) (lines []string) {
+	decides := map[string]int{}
+	for _, m := range all {
+		for _, name := range m.versions {
+			decides[shortestChoice(m.found, name)]++
+		}
+	}
+	for _, choice := range slices.Sorted(maps.Keys(decides)) {
+		haveIt := 0
+		for _, m := range all {
+			haveIt += min(1, len(matchingClassChoice(m.found, choice)))
+		}
+		if decides[choice] > 1 && haveIt > len(all)/2 {
+			lines = append(lines, everybody+": "+choice)
+		}
+	}
+	return lines
+}
+
+// shortestChoice returns the shortest end of a path that means none of the other paths.
+func shortestChoice(paths []string, name string) string {
+	shortest := name
+	for rest, more := name, true; more; _, rest, more = strings.Cut(rest, "/") {
+		if slices.Equal(matchingClassChoice(paths, rest), []string{name}) {
+			shortest = rest
+		}
+	}
+	return shortest
 }

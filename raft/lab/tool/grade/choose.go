@@ -29,6 +29,13 @@ type candidate struct {
 // name returns the path of the candidate in the submission.
 func (c candidate) name() string { return path.Join(c.prefix, c.Folder, c.file) }
 
+func namesOf(all []candidate) (names []string) {
+	for _, c := range all {
+		names = append(names, c.name())
+	}
+	return names
+}
+
 // syntaxError returns the first syntax error in the candidate's files, or nil.
 func (c candidate) syntaxError() error {
 	for _, name := range slices.Sorted(maps.Keys(c.files)) {
@@ -83,6 +90,28 @@ func (ch *chooser) choose(all []candidate) (candidate, Selection) {
 		}
 		return all[i], Selection{Note: fmt.Sprintf("%s chooses %s", ChoicesFile, all[i].name())}
 	}
+	choice := ch.submission.classChoice
+	if choice == "" {
+		return ch.chooseVersion(all)
+	}
+	meant := matchingClassChoice(namesOf(all), choice)
+	if len(meant) == 0 {
+		return ch.undecided(fmt.Sprintf("%s names %s for the class, where there is nothing to grade", ChoicesFile,
+			choice), all)
+	}
+	// Several attempts or copies of a repository may have that folder.
+	chosen, s := ch.chooseVersion(slices.DeleteFunc(slices.Clone(all), func(c candidate) bool {
+		return !slices.Contains(meant, c.name())
+	}))
+	s.versions = nil // there can be no second line for the class
+	if s.Remedy == "" {
+		s.Note = strings.TrimSuffix(fmt.Sprintf("%s chooses %s for the class; %s", ChoicesFile, choice, s.Note), "; ")
+	}
+	return chosen, s
+}
+
+// chooseVersion is like choose, but does not ask the teacher's choices.
+func (ch *chooser) chooseVersion(all []candidate) (candidate, Selection) {
 	left := slices.DeleteFunc(slices.Clone(all), ch.isSkeleton)
 	if len(left) == 0 {
 		if s := ch.explainUnread(); s.Remedy != "" {
@@ -104,7 +133,9 @@ func (ch *chooser) choose(all []candidate) (candidate, Selection) {
 		left = submission.Choose(left, ch.version)
 	}
 	if len(left) > 1 {
-		return ch.undecided(fmt.Sprintf("it has %d versions that could count", len(left)), left)
+		none, s := ch.undecided(fmt.Sprintf("it has %d versions that could count", len(left)), left)
+		s.versions = namesOf(left[:min(len(left), submission.MaxVersions)])
+		return none, s
 	}
 	if len(ch.attempts) > 1 {
 		return left[0], Selection{Note: fmt.Sprintf("the last of %d attempts counts, %s", len(ch.attempts), last)}

@@ -35,6 +35,9 @@ type Selection struct {
 	proof  proof       // the reason why Problem means 0 points
 	code   fingerprint // nil if the submission is still the starter code
 	common []string    // the unused files that most submissions have: see omitCommon
+	// found has the paths of all its Rafts or services of the graded kind, and versions those among which the teacher
+	// has yet to choose. See ClassChoices.
+	found, versions []string
 }
 
 // setFix leaves the grade empty until the teacher or the student has changed the submission.
@@ -86,6 +89,7 @@ func stage(s *Submission, dir string, service course.Kind) (*staged, Selection) 
 		return nil, ch.explainMissing()
 	}
 	chosen, selection := ch.choose(all)
+	selection.found = namesOf(all)
 	if selection.Remedy != "" {
 		return nil, selection
 	}

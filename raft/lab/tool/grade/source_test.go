@@ -224,9 +224,47 @@ func TestLastAttemptCounts(t *testing.T) {
 	}
 }
 
+func TestOneLineChoosesForTheClass(t *testing.T) {
+	const third, fourth = "assignment3/src/raft", "assignment4/src/raft"
+	repository := files{third + "/raft.go": smallRaft(3), fourth + "/raft.go": smallRaft(4)}
+	starter := smallRaft(0) + "\nfunc (rf *Raft) RequestVote(args *Args, reply *Reply) {}\n"
+	for _, test := range []struct {
+		submission    files
+		choices, want string
+	}{
+		{repository, "*: " + fourth, fourth + " without"},
+		{repository, `* : .\assignment4\src\raft\`, fourth + " without"},
+		{repository.below("cos418-ann"), "*: " + fourth, "cos418-ann/" + fourth + " without"},
+		{files{"v1.zip": repository.below("ann").zip(t)}, "*: " + fourth, "v1.zip/ann/" + fourth + " without"},
+		{repository, "*: " + fourth + "\nann: " + third, third + " without"},
+		{repository, "ann: " + third + "\n*: " + fourth, third + " without"},
+		{repository.and("old/"+fourth+"/raft.go", smallRaft(5)), "*: " + fourth, fourth + " without"},
+		{repository.with(t, smallRaft(4), starter), "*: " + fourth, fourth + " without"},
+		{repository, "*: src/raft", "no grade, it has 2 versions"},
+		{repository, "*: ment4/src/raft", "no grade, choices.txt names"},
+		{files{third + "/raft.go": smallRaft(3)}, "*: " + fourth, "no grade, choices.txt names " + fourth + " for the class"},
+	} {
+		download := test.submission.below("ann").and("bo/raft.go", smallRaft(1))
+		if got := plan(t, download, test.choices); !strings.HasPrefix(got, "ann: "+test.want) {
+			t.Errorf("%q: %s\nwant %s", test.choices, got, test.want)
+		}
+	}
+}
+
+func TestLineForTheClassChoosesInTheLastAttempt(t *testing.T) {
+	const first, second = "Lab 3_ann_attempt_2026-03-01-10-00-00_", "Lab 3_ann_attempt_2026-03-02-10-00-00_"
+	repository := files{"a3/raft/raft.go": smallRaft(3), "a4/raft/raft.go": smallRaft(4)}
+	later := repository.with(t, smallRaft(4), smallRaft(5))
+	got := plan(t, files{first + "lab.zip": repository.zip(t), second + "lab.zip": later.zip(t)}, "*: a4/raft")
+	if !strings.HasPrefix(got, "ann ann: 2026-03-02-10-00-00/lab.zip/a4/raft ") {
+		t.Error(got)
+	}
+}
+
 func TestChoicesAreChecked(t *testing.T) {
 	for text, want := range map[string]string{
 		"ann": "a colon", "cy: raft": "0 submissions", "Bo: raft": "2 submissions", "ann: a\nAnn: b": "line 2",
+		"*: a\n*: b": "already chooses for the class", "*": "a colon",
 	} {
 		all := []*Submission{
 			{Identity: Identity{Name: "ann"}}, {Identity: Identity{Name: "Bo", ID: "1"}},

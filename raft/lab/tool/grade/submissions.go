@@ -41,6 +41,8 @@ type Submission struct {
 	// Choice is the path of the Raft to grade, if the teacher has chosen it: see ReadChoices.
 	Choice string
 
+	classChoice string // the path that the teacher has chosen for everybody without a Choice
+
 	parts  []part
 	folder string // overrides the folder name in OutFolder after a name collision
 }
