@@ -371,6 +371,16 @@ test("each quiz keeps its own results, which survive saving to a file", () => {
   assert.deepEqual(quizCells(new Roster(readClass(writeClass({ ...roster.stored, secret: newClass().secret })))), want);
 });
 
+test("a saved result keeps its score if it has a kind of question that is no longer asked", () => {
+  const right = { "two leaders": true, "line that sends": true, "heartbeat interval": false };
+  const roster = classOf({ [ann]: factsAt({ name: [0, "Ann"] }) });
+  startQuiz(roster, 0);
+  const exam = JSON.stringify({ test: String(noon), done: true, right });
+  roster.receive(page(ann), { told: factsAt({ exam: [1, exam] }) }, noon);
+  const saved = writeClass({ ...roster.stored, secret: newClass().secret });
+  assert.deepEqual(quizCells(new Roster(readClass(saved))), ["2,3"]);
+});
+
 test("a class stored by an earlier version keeps its quiz results", () => {
   const roster = new Roster({
     secret: "",

@@ -3,7 +3,6 @@ package exam
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -56,7 +55,7 @@ var expectedAnswers = map[string]func(t *testing.T, s *rules.Timeline, q Questio
 			for i := applied; i < s.applied; i++ {
 				for id, leader := range before {
 					if leader.leads && leader.term == s.log[i].Term {
-						return fmt.Sprintf("Only that of S%d", id)
+						return fmt.Sprintf("Only S%d", id)
 					}
 				}
 			}
@@ -88,15 +87,12 @@ var expectedAnswers = map[string]func(t *testing.T, s *rules.Timeline, q Questio
 	"which command wins": func(_ *testing.T, s *rules.Timeline, q Question) string {
 		var index int
 		fmt.Sscanf(q.Text, "Entry %d ", &index)
+		if q.situation == "open" { // one run cannot show two outcomes, so only the picture's solver checks this
+			return "That is not decided yet"
+		}
 		end := newRun(s).before[len(s.Events)]
 		first := slices.IndexFunc(end, func(s server) bool { return s.applied >= index })
 		return end[first].log[index-1].Text
-	},
-	"line that sends": func(t *testing.T, _ *rules.Timeline, q Question) string {
-		text, err := os.ReadFile(filepath.Join("../../textbook", regexp.MustCompile(`\w+\.go`).FindString(q.Text)))
-		must.Succeed(t, err)
-		before, _, _ := strings.Cut(string(text), `Call("Raft.`+strings.Fields(q.Text)[2]+`"`)
-		return fmt.Sprint("Line ", 1+strings.Count(before, "\n"))
 	},
 	"heartbeat interval": func(t *testing.T, _ *rules.Timeline, _ Question) string {
 		text, err := os.ReadFile("../../textbook/leader.go")
@@ -133,7 +129,7 @@ func replyTo(s *rules.Timeline, q Question, method string) string {
 	case method == "AppendEntries":
 		return "No: its entry at prevLogIndex has another term."
 	case me.term == asked["term"] && me.votedFor != nobody:
-		return "No: it has voted for another server in this term."
+		return "No: it has voted for another server in the candidate's term."
 	}
 	return "No: its own log is more up-to-date."
 }
@@ -141,7 +137,7 @@ func replyTo(s *rules.Timeline, q Question, method string) string {
 func runScenes(t *testing.T, makeRaft any, seed uint64) []*rules.Timeline {
 	t.Helper()
 	report, err := suite.Run(suite.Options{
-		Make: suite.Scenarios(makeRaft), Run: scenarioPattern, Seed: seed, Story: true, Lines: true,
+		Make: suite.Scenarios(makeRaft), Run: scenarioPattern, Seed: seed, Story: true,
 	})
 	must.Succeed(t, err)
 	var timelines []*rules.Timeline
@@ -164,8 +160,9 @@ func TestAnswersMatchTheRun(t *testing.T) {
 		t.Run(k.name, func(t *testing.T) {
 			asked, positions := 0, map[int]bool{}
 			for _, timeline := range timelines {
-				for _, q := range questions(k, timeline) {
+				for _, q := range questions(k, newRun(timeline)) {
 					asked++
+					q = q.withTimeline()
 					truth, right := expectedAnswers[k.name](t, timeline, q), 0
 					for _, c := range q.Choices {
 						if c == truth {

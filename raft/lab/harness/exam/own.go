@@ -3,49 +3,16 @@ package exam
 import (
 	"fmt"
 	"math"
-	"path"
 	"slices"
 
 	"tabraft/raft/lab/harness/rules"
 )
 
-// askSendingLine generates questions about which source line sends a message. The choices are evenly spaced numbers,
-// because the name of a function or a file would give the answer away.
-func askSendingLine(r *run) (all []Question) {
-	asked := map[rules.Code]bool{}
-	for i, e := range r.Events {
-		message, _ := e["message"].(uint64)
-		calls := r.Calls[message]
-		if e["kind"] != "sent" || e["reply"] == true || len(calls) == 0 || isHeartbeat(e) {
-			continue
-		}
-		// Skip helper functions that every request goes through.
-		k := slices.IndexFunc(calls, func(c rules.Code) bool { return !r.isInAllRequests(c) })
-		if k < 0 || asked[calls[k]] {
-			continue
-		}
-		right := calls[k]
-		asked[right] = true
-		text := fmt.Sprintf("%s sends %s to %s in term %d. Look at your code: which line of %s sends it?",
-			name(number(e, "from")), e["type"], name(number(e, "to")), number(e, "term"), path.Base(right.File))
-		const spacing = 9
-		var wrong []int
-		for line := right.Line % spacing; line < right.Line+ownChoices*spacing; line += spacing {
-			if line > 0 && !slices.ContainsFunc(calls, func(c rules.Code) bool { return c.Line == line }) {
-				wrong = append(wrong, line)
-			}
-		}
-		why := fmt.Sprintf("The call stack of this RPC includes line %d, in %s.", right.Line, right.Func)
-		all = append(all, inEveryPosition(i+1, text, why, "Line %d", right.Line, wrong)...)
-	}
-	return all
-}
-
 // ownChoices is the number of choices of a question about the student's code.
 const ownChoices = 4
 
 // inEveryPosition returns one question for each window of ownChoices consecutive numbers that includes the correct
-// number, so that the position of the correct choice is no hint.
+// number, so that its rank among the choices is no hint.
 func inEveryPosition(place int, text, why, format string, right int, wrong []int) (all []Question) {
 	numbers := slices.Sorted(slices.Values(append(wrong, right)))
 	for first := range max(0, len(numbers)-ownChoices+1) {
@@ -98,14 +65,4 @@ func askHeartbeatInterval(r *run) []Question {
 func isHeartbeat(e rules.TimelineEvent) bool {
 	entries, _ := e["entries"].([]int)
 	return e["type"] == "AppendEntries" && len(entries) == 0
-}
-
-// isInAllRequests reports whether a line is on the call stack of every request.
-func (r *run) isInAllRequests(c rules.Code) bool {
-	for message, calls := range r.Calls {
-		if message%2 == 0 && !slices.Contains(calls, c) {
-			return false
-		}
-	}
-	return true
 }

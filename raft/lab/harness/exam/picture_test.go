@@ -2,6 +2,7 @@ package exam
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -30,7 +31,7 @@ var solvers = map[string]func(t *testing.T, q Question) string{
 		case s.term() > number(m, "term"):
 			return "No: it is already in a later term."
 		case s.term() == number(m, "term") && vote != nil && vote != m["from"]:
-			return "No: it has voted for another server in this term."
+			return "No: it has voted for another server in the candidate's term."
 		case lastTerm > number(m, "indexTerm") || lastTerm == number(m, "indexTerm") && len(s.log) > number(m, "index"):
 			return "No: its own log is more up-to-date."
 		}
@@ -67,9 +68,9 @@ var solvers = map[string]func(t *testing.T, q Question) string{
 			return "the picture does not show two leaders"
 		}
 		if a.term() > b.term() {
-			return "Only that of " + name(named[0])
+			return "Only " + name(named[0])
 		}
-		return "Only that of " + name(named[1])
+		return "Only " + name(named[1])
 	},
 	"log after a message": func(t *testing.T, q Question) string {
 		m, s := lastMessage(t, q)
@@ -84,23 +85,35 @@ var solvers = map[string]func(t *testing.T, q Question) string{
 			match = append(match, numbersIn(found[1])...)
 		}
 		slices.Sort(match)
-		if n := match[len(q.Timeline.Servers)/2]; n > 0 && leader.log[n-1].Term == leader.term() {
-			return fmt.Sprint(n)
+		commit := numbersIn(q.Text)[2]
+		if commit != number(leader.fields, "commitIndex") {
+			return "the table has another commitIndex"
 		}
-		return "nothing"
+		if n := match[len(q.Timeline.Servers)/2]; n > commit && leader.log[n-1].Term == leader.term() {
+			commit = n
+		}
+		return fmt.Sprint(commit)
 	},
 	"which command wins": func(_ *testing.T, q Question) string {
-		index, copies := numbersIn(q.Text)[0], map[string]int{}
-		for _, s := range replayDiagram(q) {
-			if len(s.log) < index {
-				continue
+		// Each server that can win an election can go on to commit its whole log.
+		index, servers, outcomes := numbersIn(q.Text)[0], replayDiagram(q), map[string]bool{}
+		for _, candidate := range servers {
+			votes := 0
+			for _, voter := range servers {
+				if slices.Compare(voter.end(), candidate.end()) <= 0 {
+					votes++
+				}
 			}
-			command := s.log[index-1].Text
-			if copies[command]++; copies[command] > len(q.Timeline.Servers)/2 {
-				return command
+			if votes > len(servers)/2 && len(candidate.log) >= index {
+				outcomes[candidate.log[index-1].Text] = true
+			} else if votes > len(servers)/2 {
+				outcomes["a new command"] = true
 			}
 		}
-		return "no majority"
+		if len(outcomes) > 1 {
+			return "That is not decided yet"
+		}
+		return slices.Collect(maps.Keys(outcomes))[0]
 	},
 }
 
@@ -111,6 +124,14 @@ type drawnServer struct {
 }
 
 func (s drawnServer) term() int { return number(s.fields, "term") }
+
+// end returns the term and the index of a server's last entry.
+func (s drawnServer) end() []int {
+	if len(s.log) == 0 {
+		return []int{0, 0}
+	}
+	return []int{s.log[len(s.log)-1].Term, len(s.log)}
+}
 
 // replayDiagram replays a question's timeline as momentOf in www/src/pictures/timeline.ts does.
 func replayDiagram(q Question) []drawnServer {

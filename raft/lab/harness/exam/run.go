@@ -11,6 +11,9 @@ import (
 type run struct {
 	*rules.Timeline
 	before [][]server // indexed by event; the extra last element is the final state
+	// trusted is the index of the first event that lowers a server's term, or the number of events. Such an event shows
+	// that the timeline has misread a message, such as a pre-vote.
+	trusted int
 }
 
 type entry = rules.TimelineEntry
@@ -28,7 +31,7 @@ type server struct {
 const nobody = -1
 
 func newRun(timeline *rules.Timeline) *run {
-	r := &run{Timeline: timeline}
+	r := &run{Timeline: timeline, trusted: len(timeline.Events)}
 	now := make([]server, len(timeline.Servers))
 	for i := range now {
 		now[i] = server{up: true, votedFor: nobody}
@@ -48,6 +51,9 @@ func (r *run) step(now []server, i int) {
 	case "server":
 		s := &now[number(e, "server")]
 		if term, ok := e["term"].(int); ok {
+			if term < s.term {
+				r.trusted = min(r.trusted, i)
+			}
 			s.term = term
 		}
 		if up, ok := e["up"].(bool); ok {
@@ -78,6 +84,12 @@ func (s *server) last() (index, term int) {
 		return 0, 0
 	}
 	return len(s.log), s.log[len(s.log)-1].Term
+}
+
+// isMoreUpToDate reports whether a server's log is more up-to-date than one with the given last entry (section 5.4.1).
+func (s *server) isMoreUpToDate(index, term int) bool {
+	ownIndex, ownTerm := s.last()
+	return ownTerm > term || ownTerm == term && ownIndex > index
 }
 
 // termAt returns the term of an entry. It returns 0 for index 0.
@@ -123,6 +135,7 @@ func number(e rules.TimelineEvent, field string) int {
 
 // A request is a RequestVote or AppendEntries RPC together with its reply.
 type request struct {
+	asked         int // the index of the event that sends the request
 	arrived, sent int // indexes of the events of the request's arrival and of its reply
 	from, to      int
 	term          int
@@ -147,8 +160,8 @@ func (r *run) requests(kind string) []request {
 			}
 			s := r.Events[place]
 			terms, _ := s["entries"].([]int)
-			open[message] = request{arrived: i, from: number(s, "from"), to: number(s, "to"), term: number(s, "term"),
-				index: number(s, "index"), last: number(s, "indexTerm"), entries: len(terms)}
+			open[message] = request{asked: place, arrived: i, from: number(s, "from"), to: number(s, "to"),
+				term: number(s, "term"), index: number(s, "index"), last: number(s, "indexTerm"), entries: len(terms)}
 		case e["kind"] == "sent" && isReply:
 			if q, ok := open[message-1]; ok && e["yes"] != nil {
 				q.sent, q.yes = i, e["yes"] == true
@@ -157,6 +170,12 @@ func (r *run) requests(kind string) []request {
 		}
 	}
 	return all
+}
+
+// fitsSender reports whether the table showed the entry that a request names in its sender's log, when it was sent.
+func (r *run) fitsSender(q request) bool {
+	sender := r.before[q.asked][q.from]
+	return q.index >= 0 && q.index <= len(sender.log) && sender.termAt(q.index) == q.last
 }
 
 func name(server int) string { return fmt.Sprintf("S%d", server) }

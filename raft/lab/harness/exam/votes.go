@@ -20,9 +20,11 @@ func askCandidateTerm(r *run) (all []Question) {
 		}
 		text := fmt.Sprintf("The election timeout of %s expires now. For which term does it request votes?", name(id))
 		why := fmt.Sprintf("%s is in term %d, and a candidate increments its own term.", name(id), s.term)
-		if q, ok := question(i, text, why, numberChoices(term, term-1, term+1, newest+1, newest, term+2)...); ok {
-			all = append(all, q)
+		situation := "it knows the highest term"
+		if s.term < newest {
+			situation = "it is behind"
 		}
+		all = append(all, numberQuestions(i, situation, text, why, term, s.term, newest+1)...)
 	}
 	return all
 }
@@ -30,11 +32,14 @@ func askCandidateTerm(r *run) (all []Question) {
 // askVoteReply generates questions about how a server replies to RequestVote.
 func askVoteReply(r *run) (all []Question) {
 	for _, v := range r.requests("RequestVote") {
+		if !r.fitsSender(v) || len(r.before[v.asked][v.from].log) != v.index {
+			continue
+		}
 		s := r.before[v.arrived][v.to]
 		ownIndex, ownTerm := s.last()
 		isLater := s.term > v.term
 		hasVoted := s.term == v.term && s.votedFor != nobody && s.votedFor != v.from
-		isNewer := ownTerm > v.last || ownTerm == v.last && ownIndex > v.index
+		isNewer := s.isMoreUpToDate(v.index, v.last)
 		text := fmt.Sprintf("%s requests the vote of %s for term %d. The candidate's log %s. Does %s grant it?",
 			name(v.from), name(v.to), v.term, describeLast(v.index, v.last), name(v.to))
 		why := fmt.Sprintf("%s is in term %d, and its own log %s.", name(v.to), s.term, describeLast(ownIndex, ownTerm))
@@ -44,7 +49,7 @@ func askVoteReply(r *run) (all []Question) {
 		q, ok := question(v.arrived+1, text, why,
 			choice{"Yes.", !isLater && !hasVoted && !isNewer},
 			choice{"No: it is already in a later term.", isLater},
-			choice{"No: it has voted for another server in this term.", hasVoted},
+			choice{"No: it has voted for another server in the candidate's term.", hasVoted},
 			choice{"No: its own log is more up-to-date.", isNewer})
 		if ok && (q.Right == 0) == v.yes {
 			all = append(all, q)
@@ -113,7 +118,8 @@ func (r *run) votesFor(candidate, before int) (voters, arrivals []int) {
 	return voters, arrivals
 }
 
-// askTwoLeaders generates questions about which of two simultaneous leaders can still commit an entry.
+// askTwoLeaders generates questions about which of two simultaneous leaders can still commit an entry. They ask only
+// about the present terms, because the deposed leader may win a later election, and then commit its command after all.
 func askTwoLeaders(r *run) (all []Question) {
 	for i, e := range r.Events {
 		if e["kind"] != "server" || e["role"] != "leader" {
@@ -124,15 +130,16 @@ func askTwoLeaders(r *run) (all []Question) {
 			if older == newer || !s.leads || !s.up || !r.commits(newer, i+1) || r.commits(older, i+1) {
 				continue
 			}
+			first, second := min(older, newer), max(older, newer)
 			text := fmt.Sprintf("%s and %s both believe that they are the leader, and each receives a command. "+
-				"Whose command can be committed?", name(older), name(newer))
+				"Which of them can commit its command while it is still leader of its present term?",
+				name(first), name(second))
 			why := fmt.Sprintf("A majority voted for %s in term %d, so it rejects the entries that %s sends in term %d.",
 				name(newer), now[newer].term, name(older), s.term)
 			q, ok := question(i+1, text, why,
-				choice{"Only that of " + name(min(older, newer)), newer < older},
-				choice{"Only that of " + name(max(older, newer)), newer > older},
+				choice{"Only " + name(first), newer == first}, choice{"Only " + name(second), newer == second},
 				choice{"Both", false}, choice{"Neither", false})
-			if ok && s.term < now[newer].term {
+			if ok && s.term < now[newer].term && now[newer].term == highestTerm(now) {
 				all = append(all, q)
 			}
 		}

@@ -120,7 +120,8 @@ func makeBugs(out, temp string) error {
 // examSeeds is the number of seeds from which makeExam generates questions.
 const examSeeds = 6
 
-// makeExam writes questions about runs of the textbook's Raft.
+// makeExam writes the questions of the practice page, which are about runs of the textbook's Raft. A class's quiz takes
+// them too, unless a student has a Raft of their own.
 func makeExam(out, _ string) error {
 	var all []exam.Question
 	for seed := range uint64(examSeeds) {

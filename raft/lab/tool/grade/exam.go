@@ -38,7 +38,7 @@ func Exams(ctx context.Context, submissions []*Submission, o Options) (sheets []
 	}
 	defer os.RemoveAll(g.temp)
 	for i, h := range submissions {
-		seed := uint64(i + 1)
+		seed := exam.SeedForMarks(i)
 		asked, err := g.exam(ctx, h, seed)
 		if err != nil {
 			return nil, nil, err

@@ -23,6 +23,7 @@ import {
   maxPool,
   readQuestions,
   runNumbers,
+  shuffled,
   timeLeft,
   type ExamState,
 } from "./paper";
@@ -274,7 +275,10 @@ async function referenceExam(): Promise<ExamState> {
   const test = classTest();
   const questions =
     test && timeLeft(test) > 0 ? chooseForSeat(pool, membership().seat ?? 0, test) : choose(pool, Math.random);
-  const paper = newExam(questions, false);
+  const paper = newExam(
+    questions.map((question) => shuffled(question, Math.random)),
+    false,
+  );
   storeExam(paper);
   return paper;
 }

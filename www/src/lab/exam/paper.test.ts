@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { remember } from "../../client/web-storage";
 import {
   choose,
   chooseForSeat,
@@ -8,6 +9,8 @@ import {
   readTest,
   resultOf,
   runNumbers,
+  shuffled,
+  storedExam,
   type Question,
 } from "./paper";
 
@@ -69,4 +72,27 @@ test("the teacher receives only which kinds of questions were answered correctly
   assert.deepEqual(readResult(JSON.stringify(result)), result);
   assert.equal(readResult("damaged"), undefined);
   assert.deepEqual([readTest(`{"at":5,"ends":9}`), readTest("")], [{ at: 5, ends: 9 }, undefined]);
+});
+
+test("the key follows the correct choice to any position", () => {
+  const whole = { ...question("votes", "?"), choices: ["a", "b", "c"] };
+  for (const [ranks, choices] of [
+    [[0.1, 0.2, 0.3], "abc"],
+    [[0.5, 0.1, 0.3], "bca"],
+    [[0.2, 0.9, 0.1], "cab"],
+  ] as [number[], string][]) {
+    const got = shuffled(whole, () => ranks.shift()!);
+    assert.deepEqual([got.choices.join(""), got.choices[got.right]], [choices, "b"]);
+  }
+});
+
+test("a quiz that an earlier version has begun is marked by its own key, also for a kind that is gone", () => {
+  const questions = [question("two leaders", "?"), { ...question("line that sends", "?"), own: true }];
+  remember("tabraft.exam", JSON.stringify({ test: "5", own: true, questions, given: [1, 0], done: true }));
+  const kept = storedExam()!;
+  assert.deepEqual(kept.questions, questions);
+  assert.deepEqual(readResult(JSON.stringify(resultOf(kept)))!.right, {
+    "two leaders": true,
+    "line that sends": false,
+  });
 });

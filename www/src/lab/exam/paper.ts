@@ -94,6 +94,17 @@ export function chooseForSeat(pool: readonly Question[], seat: number, test: Cla
 }
 
 /**
+ * Returns a question with its choices in random order. The pool is small and public, so its letters could be learned.
+ */
+export function shuffled(question: Question, random: () => number): Question {
+  const order = question.choices
+    .map((_, index) => ({ index, rank: random() }))
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ index }) => index);
+  return { ...question, choices: order.map((index) => question.choices[index]!), right: order.indexOf(question.right) };
+}
+
+/**
  * Numbers the runs that the questions are about, from 1. Two questions are about the same run if one timeline is a
  * prefix of the other. Each timeline's last event is ignored: it is the message that the question asks about, which a
  * longer timeline may omit.

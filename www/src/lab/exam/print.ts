@@ -44,6 +44,7 @@ function sheet({ name, questions }: Sheet): HTMLElement {
     {},
     h("h1", {}, "Questions about a run of Raft"),
     h("p", { class: "name" }, `Name: ${name || "______________________________"}`),
+    h("p", {}, "Each table shows the servers at the moment of the question. Answer by the rules of Figure 2."),
     h(
       "ol",
       {},
