@@ -6,6 +6,7 @@
 //	mutants_*.go   the table, by topic
 //	build.go       compiles many mutants into one program, using an overlay instead of copies
 //	puzzle.go      recorded runs for the page on which students look for a bug
+//	puzzle_key.go  which of those runs have a single answer
 //	figure.go      the statements of Figure 2, with their rules and coverage points
 //
 // The lab tier compiles all mutants and runs a sample with a few seeds. `make lab-broken` runs each mutant in its test

@@ -45,10 +45,10 @@ var puzzles = [][2]string{
 	{"committed-by-first-reply", "FailNoAgree2B"},
 	{"vote-checked-before-term", "ReElection2A"},
 	{"log-not-restored", "Persist12C"},
-	{"votedfor-not-checked", "Persist22C"},
+	{"votedfor-not-checked", "ReElection2A"},
 	{"no-up-to-date-check", "Rejoin2B"},
 	{"stale-append-accepted", "Rejoin2B"},
-	{"acknowledged-before-appended", "FailAgree2B"},
+	{"acknowledged-before-appended", "Figure82C"},
 	{"old-term-committed-by-counting", "Figure82C"},
 }
 
@@ -105,14 +105,14 @@ func find(name string) (Mutant, error) {
 	return Mutant{}, fmt.Errorf("there is no bug %s", name)
 }
 
-// puzzle returns the shortest run in which the mutant violates its rule.
+// puzzle returns the shortest run in which the mutant violates its rule, and nothing before that.
 func (m Mutant) puzzle(ctx context.Context, program, test string) (Puzzle, error) {
 	var best Puzzle
 	request := runner.Request{Test: test, Seed: 1, Count: puzzleSeeds, Past: timeAfterViolation}
 	err := (&builder.Process{Path: program}).Run(ctx, request, func(_ string, value []byte) error {
 		var r suite.Result
 		err := json.Unmarshal(value, &r)
-		if f := r.Failure; f != nil && f.Finding != nil && f.Finding.Rule == m.Rule &&
+		if f := r.Failure; f != nil && f.Finding != nil && f.Finding.Rule == m.Rule && earlierViolation(f.Timeline) == "" &&
 			(best.Timeline == nil || len(f.Timeline.Events) < len(best.Timeline.Events)) {
 			best = Puzzle{Test: r.Title, Timeline: f.Timeline, Finding: f.Finding, Belief: m.Belief}
 		}
@@ -122,7 +122,7 @@ func (m Mutant) puzzle(ctx context.Context, program, test string) (Puzzle, error
 		return Puzzle{}, err
 	}
 	if best.Timeline == nil {
-		return Puzzle{}, fmt.Errorf("%d runs of %s do not break the rule %s", puzzleSeeds, test, m.Rule)
+		return Puzzle{}, fmt.Errorf("%d runs of %s do not break the rule %s first", puzzleSeeds, test, m.Rule)
 	}
 	return best, nil
 }

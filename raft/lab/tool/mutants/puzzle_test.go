@@ -21,6 +21,9 @@ func checkPuzzles(t *testing.T, programs, textbook map[string]string) {
 			t.Errorf("puzzle %d, %s: %s", i+1, puzzles[i][0], why)
 			continue
 		}
+		if earlier := earlierViolation(p.Timeline); earlier != "" {
+			t.Errorf("puzzle %d, %s: before the step to be found, %s", i+1, puzzles[i][0], earlier)
+		}
 		events := p.Timeline.Events
 		proof := events[len(events)-1]["proof"].([]any)
 		if left := len(events) - 1 - int(proof[len(proof)-1].(float64)); left < minEventsAfter {
