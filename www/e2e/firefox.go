@@ -97,8 +97,14 @@ func firefoxPath(t testing.TB) string {
 // startFirefox starts a Firefox on a fresh profile. It is stopped when the test ends.
 func startFirefox(t testing.TB) *firefox {
 	t.Helper()
+	return startFirefoxWith(t, nil)
+}
+
+// startFirefoxWith is like startFirefox, with further preferences.
+func startFirefoxWith(t testing.TB, prefs map[string]any) *firefox {
+	t.Helper()
 	f := &firefox{t: t, number: int(browsers.Add(1)), profile: profileDir(t)}
-	f.writePrefs()
+	f.writePrefs(prefs)
 	artifactFolder(t)
 	t.Cleanup(func() {
 		if t.Failed() && f.session != nil {
@@ -111,9 +117,10 @@ func startFirefox(t testing.TB) *firefox {
 }
 
 // writePrefs writes the settings to the profile. Firefox reads them at each start.
-func (f *firefox) writePrefs() {
+func (f *firefox) writePrefs(further map[string]any) {
 	f.t.Helper()
 	prefs := maps.Clone(firefoxPrefs)
+	maps.Copy(prefs, further)
 	if os.Getenv("TABRAFT_BENCH") == "" {
 		prefs["javascript.options.wasm_optimizingjit"] = false // saves CPU time; see browser.flags
 	}

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -23,20 +24,28 @@ import (
 )
 
 // goTestTimeout bounds one test binary in a tab.
-const goTestTimeout = 4 * time.Minute
+const goTestTimeout = 20 * time.Minute
 
-// goTestPage is a page whose function runTests runs test.wasm and returns the exit code. runInWorker does the same in a
-// Worker. The program's output goes, in order, to the binding e2eOutput. The binding e2eClearData deletes the page's
-// stored data.
+// goTestPage is a page whose function startTests runs test.wasm, in the page or in a Worker. takeProgress returns the
+// program's output since the last call, and its exit code once it has ended. In Chromium, the binding e2eClearData
+// deletes the page's stored data.
 const goTestPage = `<!doctype html><title>go test</title>
 <script src="wasm_exec.js"></script>
 <script>
 ` + goTestRun + `
-window.runInWorker = (args) => new Promise((resolve) => {
-  const worker = new Worker("worker.js");
-  worker.onmessage = ({data: [what, value]}) => ({output: e2eOutput, clear: e2eClearData, end: resolve})[what](value);
+let output = "", exitCode;
+const e2eOutput = (text) => { output += text; }, end = (code) => { exitCode = code; };
+window.startTests = (where, args) => {
+  if (where === "page") return void runTests(args).then(end, (error) => { e2eOutput(error); end(1); });
+  window.worker = new Worker("worker.js");
+  worker.onmessage = ({data: [what, value]}) => ({output: e2eOutput, clear: self.e2eClearData, end})[what](value);
   worker.postMessage(args);
-});
+};
+window.takeProgress = () => {
+  const progress = {output, exitCode};
+  output = "";
+  return progress;
+};
 </script>`
 
 const goTestWorker = `
@@ -86,16 +95,57 @@ func testBinary(t *testing.T, packagePath string) string {
 	return binary
 }
 
-// runGoTest compiles the tests of a package of the main module for GOOS=js, runs them in a tab and
-// prints their output. where is "page", or "worker" for a Worker of the page. quota, if above zero,
-// is how many bytes the page may store.
-func runGoTest(t *testing.T, where, packagePath string, quota float64, arguments ...string) {
+// A testHost opens goTestPage in a browser of its kind. quota, if above zero, is how many bytes the origin may store.
+type testHost func(t *testing.T, origin string, quota int) anyTab
+
+func inChromiumTab(t *testing.T, origin string, quota int) anyTab {
+	return prepareChromium(startBrowser(t, browserOptions{}).open(blank), origin, quota)
+}
+
+func inPrivateChromiumTab(t *testing.T, origin string, quota int) anyTab {
+	return prepareChromium(startBrowser(t, browserOptions{}).openAs(origin+"/"), origin, quota)
+}
+
+func prepareChromium(tb *tab, origin string, quota int) *tab {
+	bind(tb, "e2eClearData", func(string) {
+		go call(tb, storage.ClearDataForOrigin, storage.ClearDataForOriginParams{Origin: origin, StorageTypes: "all"})
+	})
+	if size := float64(quota); size > 0 {
+		mustCall(tb, storage.OverrideQuotaForOrigin,
+			storage.OverrideQuotaForOriginParams{Origin: origin, QuotaSize: &size})
+	}
+	tb.navigate(origin + goTestPath)
+	return tb
+}
+
+func inFirefoxTab(t *testing.T, origin string, quota int) anyTab {
+	prefs := map[string]any{}
+	if quota > 0 {
+		prefs["dom.quotaManager.temporaryStorage.fixedLimit"] = quota >> 10
+	}
+	return startFirefoxWith(t, prefs).open(origin + goTestPath)
+}
+
+// inWebKitTab ignores the quota, which WebKit's driver cannot set.
+func inWebKitTab(t *testing.T, origin string, _ int) anyTab {
+	tb := startWebKit(t).tabs[0]
+	tb.navigate(origin + goTestPath)
+	return tb
+}
+
+// goTestPath is the address of goTestPage.
+const goTestPath = "/test.html"
+
+// runGoTest compiles the tests of a package of the main module for GOOS=js, runs them in a tab and prints their output.
+// where is "page", or "worker" for a Worker of the page.
+func runGoTest(t *testing.T, host testHost, where, packagePath string, quota int, arguments ...string) {
 	t.Helper()
 	binary := testBinary(t, packagePath)
 	root, err := exec.Command("go", "env", "GOROOT").Output()
 	must.Succeed(t, err)
 	mux := http.NewServeMux()
-	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
+	mux.HandleFunc("/{$}", func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, "an empty page") })
+	mux.HandleFunc(goTestPath, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/html")
 		fmt.Fprint(w, goTestPage)
 	})
@@ -108,31 +158,28 @@ func runGoTest(t *testing.T, where, packagePath string, quota float64, arguments
 	site := httptest.NewServer(mux)
 	defer site.Close()
 
-	b := startBrowser(t, browserOptions{})
-	tb := b.open(blank)
-	origin := strings.Replace(site.URL, "127.0.0.1", "localhost", 1)
-	bind(tb, "e2eOutput", func(text string) { io.WriteString(t.Output(), text) })
-	bind(tb, "e2eClearData", func(string) {
-		go call(tb, storage.ClearDataForOrigin, storage.ClearDataForOriginParams{Origin: origin, StorageTypes: "all"})
-	})
-	if quota > 0 {
-		mustCall(tb, storage.OverrideQuotaForOrigin, storage.OverrideQuotaForOriginParams{Origin: origin, QuotaSize: &quota})
-	}
-	tb.navigate(origin + "/")
-	waitFor(t, "the test page to load", loadTimeout, func() error {
-		return tb.tryEval("runTests.name", nil)
-	})
-	var code int
+	tb := host(t, strings.Replace(site.URL, "127.0.0.1", "localhost", 1), quota)
+	waitFor(t, "the test page to load", loadTimeout, func() error { return tb.tryEval("takeProgress.name", nil) })
 	args := append([]string{"test.wasm", "-test.v", "-test.timeout=" + goTestTimeout.String()}, arguments...)
 	encoded, err := json.Marshal(args)
 	must.Succeed(t, err)
-	err = tb.evalWithin(goTestTimeout+callTimeout, fmt.Sprintf("%s(%s)", map[string]string{"page": "runTests",
-		"worker": "runInWorker"}[where], encoded), &code)
-	if err != nil {
-		t.Fatalf("the tests of %s did not end: %v", packagePath, err)
+	tb.eval(fmt.Sprintf("startTests(%q, %s)", where, encoded), nil)
+	var progress struct {
+		Output   string
+		ExitCode *int
 	}
-	if code != 0 {
-		t.Fatalf("the tests of %s failed with exit code %d", packagePath, code)
+	waitFor(t, "the tests of "+packagePath+" to end", goTestTimeout+callTimeout, func() error {
+		if err := tb.tryEval("takeProgress()", &progress); err != nil {
+			return err
+		}
+		io.WriteString(t.Output(), progress.Output)
+		if progress.ExitCode == nil {
+			return errors.New("they are still running")
+		}
+		return nil
+	})
+	if *progress.ExitCode != 0 {
+		t.Fatalf("the tests of %s failed with exit code %d", packagePath, *progress.ExitCode)
 	}
 }
 
