@@ -79,6 +79,14 @@ func (c *claims) unanswered(known []Server) []Server {
 	return c.poll(known, maxPolls, func([]Server) bool { return true })
 }
 
+// isAnyClaimed reports whether a tab has one of the servers. With Web Locks, that includes a suspended tab.
+func (c *claims) isAnyClaimed(servers []Server) bool {
+	if _, ok := heldLocks(); ok && isAnyLocked(servers) {
+		return true
+	}
+	return len(c.unanswered(slices.Clone(servers))) < len(servers)
+}
+
 // poll asks which servers are running, and returns those without an answer. It waits for up to maxCount polls, while
 // mayAnswer is true of those servers.
 func (c *claims) poll(silent []Server, maxCount int, mayAnswer func([]Server) bool) []Server {

@@ -65,6 +65,13 @@ func TestSuspendedTabDoesNotKeepItsServer(t *testing.T) {
 	}
 }
 
+func TestRoomOfASuspendedTabIsNotDeleted(t *testing.T) {
+	suspended, d := inIndexedDB(t)
+	take(t, suspended, id)
+	mute(suspended)
+	want(t, d.DeleteRoom("r"), ErrTaken)
+}
+
 // A tab without a lock, as of an older version, counts as closed at once, although it would have answered. The log
 // fences it off, and keeps all that it has acknowledged.
 func TestTabWithoutALockLosesNoSavedData(t *testing.T) {
@@ -86,30 +93,4 @@ func TestTabWithoutALockLosesNoSavedData(t *testing.T) {
 		t.Errorf("the new tab has %+v, %v", stored, err)
 	}
 	want(t, save(l, entry(2, "late")), ErrTaken)
-}
-
-func TestOnlyWebKitOmitsTheExplicitCommit(t *testing.T) {
-	d, _ := inIndexedDB(t)
-	l, navigator := log(t, take(t, d, id)), js.Global().Get("navigator")
-	defer navigator.Delete("userAgent")
-	committed := false
-	onCall(t, js.Global().Get("IDBTransaction").Get("prototype"), "commit", func() { committed = true })
-	for i, c := range []struct {
-		userAgent string
-		commits   bool
-	}{
-		{"(iPhone) AppleWebKit/605.1.15 (KHTML, like Gecko) Version/18.0 Mobile/15E148 Safari/604.1", false},
-		{"(iPhone) AppleWebKit/605.1.15 (KHTML, like Gecko) CriOS/140.0 Mobile/15E148 Safari/604.1", false},
-		{"(iPhone) AppleWebKit/605.1.15 (KHTML, like Gecko) FxiOS/140.0 Mobile/15E148 Safari/605.1.15", false},
-		{"(Linux; Android 10) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0.0.0 Mobile Safari/537.36", true},
-		{"(X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0", true},
-	} {
-		js.Global().Get("Object").Call("defineProperty", navigator, "userAgent",
-			map[string]any{"value": "Mozilla/5.0 " + c.userAgent, "configurable": true})
-		committed = false
-		ok(t, save(l, entry(uint64(i+1), "x")))
-		if committed != c.commits {
-			t.Errorf("%s: commit() was called: %v", c.userAgent, committed)
-		}
-	}
 }

@@ -566,7 +566,7 @@ func TestServerIsNotifiedWhenSiteDataIsCleared(t *testing.T) {
 	}
 }
 
-// A full disk leads to an error. Everything that was saved before is still there.
+// On a full disk, Append and Replace fail. Everything that was saved before is still there.
 func TestFullDiskLosesNoSavedData(t *testing.T) {
 	if *quotaFlag == 0 {
 		t.Skip("it needs -quota")
@@ -587,6 +587,7 @@ func TestFullDiskLosesNoSavedData(t *testing.T) {
 	}
 	want(t, err, ErrQuota)
 	l.Close()
+	want(t, store.Replace(append(make([]byte, wal.RecordHeader), data...)), ErrQuota)
 	stored, err := log(t, store).Load()
 	if err != nil || len(stored.Entries) != saved-1 {
 		t.Errorf("%d entries are stored, %d were acknowledged: %v", len(stored.Entries), saved-1, err)

@@ -12,9 +12,9 @@
 // servers.
 //
 // Otherwise the records are in IndexedDB, under consecutive numbers, and are never overwritten. A tab takes a server
-// over by adding the next number. This fences off the previous tab in case that tab was only suspended: its next save
-// fails because the number exists, and the tab rejoins as a new server. To make this rare, a tab first asks which
-// servers are running (claims_js.go).
+// over by adding the next number. This fences off the previous tab in case that tab was only suspended: a save requires
+// that the tab's last record is still the last one. So its next save fails, and the tab rejoins as a new server. To
+// make this rare, a tab first asks which servers are running (claims_js.go).
 //
 // A page can also run the servers of closed tabs, each in a Worker with its own Disk. The Worker keeps such an extra
 // server until a tab requests it (extras_js.go).
@@ -45,6 +45,9 @@
 //
 // An IndexedDB transaction commits as soon as it has no pending request. So all its requests are made in callbacks,
 // which never block, while a goroutine waits for the outcome. A panic in a callback aborts the transaction.
+//
+// No transaction calls commit(). After that call, Firefox aborts only if the last request fails, and WebKit blocks the
+// database for good if the Worker ends before the answer.
 //
 // Goroutines in a browser share one thread and are not preempted, so this package needs no locks.
 package disk

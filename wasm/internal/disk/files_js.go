@@ -16,9 +16,9 @@ import (
 // Worker is terminated during a write, as by a reload, Firefox may close the FileSystemSyncAccessHandle before the
 // write's callback runs, and that crashes the tab's process. A page cannot delay the end of its Worker, so new storage
 // does not use files in Firefox.
-func filesCanCrash() bool { return strings.Contains(userAgent(), "Firefox/") }
-
-func userAgent() string { return js.Global().Get("navigator").Get("userAgent").String() }
+func filesCanCrash() bool {
+	return strings.Contains(js.Global().Get("navigator").Get("userAgent").String(), "Firefox/")
+}
 
 // openFolder opens a directory in OPFS. It returns undefined if OPFS is unavailable, or outside a Worker, where files
 // cannot be written synchronously.
@@ -138,11 +138,11 @@ func (f *file) WriteAt(b []byte, offset int64) (n int, err error) {
 			f.at.Set("at", float64(offset)+float64(n))
 			part := browser.Scratch(min(browser.MaxScratch, len(b)-n))
 			size := js.CopyBytesToJS(part, b[n:])
-			wrote := f.handle.Call("write", part, f.at).Int()
-			n += wrote
-			if wrote < size {
+			// Without space, Chromium may return 2^32-8 instead of throwing an error.
+			if f.handle.Call("write", part, f.at).Int() != size {
 				return
 			}
+			n += size
 		}
 	})
 	if err == nil && n < len(b) {

@@ -24,6 +24,7 @@ type Disk struct {
 	folder  js.Value      // the OPFS directory; undefined if the records are in IndexedDB
 	timeout time.Duration // busyTimeout, except in tests
 	claims  *claims       // nil if the records are in OPFS
+	taken   Server        // the server that Take has acquired last, as it stored it
 
 	outdated bool        // a newer page has upgraded the database; the files remain usable
 	broken   error       // why the storage can no longer be used
@@ -102,11 +103,14 @@ func open(name string, version int) (*Disk, error) {
 		browser.On(request, "onblocked", func(js.Value) { answer <- ErrBusy }),
 		browser.On(request, "onerror", func(event js.Value) {
 			event.Call("preventDefault") // otherwise Firefox also reports it to the window
-			if t.err != nil {
+			switch {
+			case t.err != nil:
 				answer <- t.err
-				return
+			case t.value.Truthy(): // the request says only that the upgrade was aborted, and the transaction says why
+				answer <- domError(t.value.Get("error"))
+			default:
+				answer <- domError(request.Get("error"))
 			}
-			answer <- domError(request.Get("error"))
 		}),
 		browser.On(request, "onsuccess", func(js.Value) {
 			if late {

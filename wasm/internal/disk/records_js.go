@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"strings"
 	"syscall/js"
 	"time"
 
@@ -19,7 +18,7 @@ type records struct {
 	disk *Disk
 	own  *Disk // the server's database; nil until it is first used
 	id   raft.ID
-	next int // number of the next record
+	next int // number of the next record; 0 until Load has succeeded
 	// readOnly keeps Load from taking the server over. Nothing may be appended then.
 	readOnly bool
 	unlock   func() // releases the lock of lockServer; nil unless the server was taken
@@ -84,10 +83,16 @@ func (r *records) migrate() error {
 		return err
 	}
 	err = r.run(func(t *tx) {
-		t.limit.Stop() // the copy takes as long as the data needs
-		for i := range keys.Length() {
-			t.store(storeRecords).Call("add", values.Index(i), keys.Index(i))
-		}
+		store := t.store(storeRecords)
+		t.then(store.Call("count"), func(n js.Value) {
+			if n.Int() > 0 { // another tab has migrated the server meanwhile
+				t.fail(ErrTaken)
+				return
+			}
+			for i := range keys.Length() {
+				store.Call("add", values.Index(i), keys.Index(i))
+			}
+		})
 	})
 	if err != nil {
 		return err
@@ -95,16 +100,17 @@ func (r *records) migrate() error {
 	return r.disk.run(storeRecords, func(t *tx) { t.store(storeRecords).Call("delete", keysBelow(r.id, fence)) })
 }
 
-// Load implements wal.Store. Unless readOnly is set, it also takes the server over, so a tab that loaded it earlier can
-// no longer write.
+// Load implements wal.Store. Unless readOnly is set, the first call also takes the server over, so a tab that loaded it
+// earlier can no longer write. Nor can that tab take the server back: its next Load fails with ErrTaken.
 func (r *records) Load(f func(record []byte) error) error {
-	if !r.readOnly {
+	isFirstLoad := r.next == 0 && !r.readOnly
+	if isFirstLoad {
 		if err := r.migrate(); err != nil {
 			return err
 		}
 	}
 	var values js.Value
-	first := 1
+	first, end := 1, 1 // the records' numbers are first to end-1
 	err := r.run(func(t *tx) {
 		store, all := t.store(storeRecords), keysBelow(r.id, math.MaxInt)
 		if r.readOnly {
@@ -113,20 +119,28 @@ func (r *records) Load(f func(record []byte) error) error {
 		t.then(store.Call("getAll", all), func(v js.Value) { values = v })
 		t.then(store.Call("getAllKeys", all), func(keys js.Value) {
 			number := func(i int) int { return keys.Index(i).Index(1).Int() }
-			r.next = 1
 			if n := keys.Length(); n > 0 {
-				first, r.next = number(0), number(n-1)+1
+				first, end = number(0), number(n-1)+1
 			}
-			if !r.readOnly {
-				store.Call("add", browser.Array(nil), key(r.id, r.next))
+			switch {
+			case isFirstLoad:
+				store.Call("add", browser.Array(nil), key(r.id, end))
+			case !r.readOnly && end != r.next:
+				t.fail(ErrTaken)
 			}
-			r.next++
 		})
 	})
+	if err == nil && isFirstLoad && r.unlock != nil {
+		// If this tab was suspended after Take, it may just have fenced off a tab that took the server later.
+		err = r.disk.runAsOwner(func(*tx) {})
+	}
 	if err != nil {
 		return err
 	}
-	if missing := r.next - 1 - first - values.Length(); missing != 0 {
+	if isFirstLoad {
+		r.next = end + 1
+	}
+	if missing := end - first - values.Length(); missing != 0 {
 		return fmt.Errorf("%w: %d records are missing", ErrDamaged, missing)
 	}
 	for i := range values.Length() {
@@ -154,28 +168,24 @@ func (r *records) Replace(record []byte) error {
 	return r.write(record, func(store js.Value) { store.Call("delete", keysBelow(r.id, r.next)) })
 }
 
-// commitCanBlock reports whether an explicit commit can block a database, which is true for WebKit (seen in WebKitGTK
-// 2.50). If a Worker ends between commit() and its answer, as by a reload, WebKit never runs another transaction there.
-// Nor does the call help a frozen tab there. All browsers on iOS use WebKit, and none calls itself Chrome.
-func commitCanBlock() bool {
-	agent := userAgent()
-	return strings.Contains(agent, "AppleWebKit/") && !strings.Contains(agent, "Chrome/")
-}
-
-// write adds a record, without a timeout. It issues all requests at once and, except in WebKit, commits explicitly.
-// The transaction then completes even if this tab is frozen, though not if its process is stopped.
+// write adds a record, without a timeout. It fails with ErrTaken if another tab has taken the server over. Then either
+// the record's number exists, or that tab's Replace has deleted the previous record.
 func (r *records) write(record []byte, then func(store js.Value)) error {
 	err := r.run(func(t *tx) {
 		t.limit.Stop()
 		store := t.store(storeRecords)
+		t.then(store.Call("count", key(r.id, r.next-1)), func(previous js.Value) {
+			if previous.Int() == 0 {
+				t.fail(ErrTaken)
+			}
+		})
 		// Copy into a new array, because the browser would store the whole buffer behind a view.
 		store.Call("add", browser.Array(record[wal.RecordHeader:]), key(r.id, r.next))
 		then(store)
-		if !commitCanBlock() {
-			t.value.Call("commit")
-		}
 	})
-	r.next++
+	if err == nil {
+		r.next++
+	}
 	return err
 }
 

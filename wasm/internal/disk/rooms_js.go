@@ -158,7 +158,7 @@ func (d *Disk) retireRoom(room string) ([]Server, error) {
 		return nil, err
 	}
 	servers = slices.DeleteFunc(servers, func(s Server) bool { return s.Room != room })
-	if d.claims != nil && len(d.claims.unanswered(slices.Clone(servers))) < len(servers) {
+	if d.claims != nil && d.claims.isAnyClaimed(servers) {
 		return nil, ErrTaken
 	}
 	for _, s := range servers {
@@ -171,6 +171,7 @@ func (d *Disk) retireRoom(room string) ([]Server, error) {
 	err = d.run([]any{storeRooms, storeServers}, func(t *tx) {
 		t.store(storeRooms).Call("delete", room)
 		for _, s := range servers {
+			t.requireUnchanged(s)
 			s.ChangedAt, s.ArchiveReason, s.LastIndex = max(Now(), s.ChangedAt+1), "deleted", 0
 			t.put(storeServers, s)
 		}

@@ -30,7 +30,7 @@ type Server struct {
 	ID   raft.ID `json:"id"`
 	Room string  `json:"room"` // the room's ID
 	// ChangedAt is when a tab last took or archived the server, in Unix milliseconds, or 0 for a new server. Take
-	// uses it as a version number to detect that another tab got there first.
+	// and Put use it as a version number to detect that another tab got there first.
 	ChangedAt float64 `json:"used"`
 	// ArchiveReason is empty unless the server is archived. LastIndex is the last index of the archived log.
 	ArchiveReason string `json:"why"`
@@ -180,29 +180,45 @@ func (d *Disk) Take(room string, s Server) (wal.Store, error) {
 	if r, ok := store.(*records); ok {
 		r.unlock = lockServer(s.ID) // first, so that a tab which reads the new ChangedAt also finds the lock
 	}
+	taken := Server{ID: s.ID, Room: room, ChangedAt: max(Now(), s.ChangedAt+1), Extra: s.Extra}
 	err = d.run(storeServers, func(t *tx) {
-		var is []Server
-		t.read(storeServers, s.ID.String(), &is, func() {
-			if len(is) > 0 && is[0].ChangedAt != s.ChangedAt {
-				t.fail(ErrTaken)
-				return
-			}
-			d.putServer(t, Server{ID: s.ID, Room: room, ChangedAt: max(Now(), s.ChangedAt+1), Extra: s.Extra})
-		})
+		t.requireUnchanged(s)
+		d.putServer(t, taken)
 	})
 	if err != nil {
 		store.Close()
 		return nil, fmt.Errorf("take server %v: %w", s.ID, err)
 	}
+	d.taken = taken
 	if d.claims != nil {
 		d.claims.claim(s.ID)
 	}
 	return store, nil
 }
 
-// Put stores the given servers atomically.
+// requireUnchanged aborts the transaction with ErrTaken if a tab has taken or archived a server since s was read.
+func (t *tx) requireUnchanged(s Server) {
+	var stored []Server
+	t.read(storeServers, s.ID.String(), &stored, func() {
+		if len(stored) > 0 && stored[0].ChangedAt != s.ChangedAt {
+			t.fail(ErrTaken)
+		}
+	})
+}
+
+// runAsOwner runs a transaction over the servers. It fails with ErrTaken if this tab has lost the server that it took,
+// or has archived it.
+func (d *Disk) runAsOwner(body func(t *tx)) error {
+	return d.run(storeServers, func(t *tx) {
+		t.requireUnchanged(d.taken)
+		body(t)
+	})
+}
+
+// Put stores the given servers atomically. It fails with ErrTaken if this tab has lost its server, because the tab
+// might otherwise archive a log to which another one is adding.
 func (d *Disk) Put(servers ...Server) error {
-	err := d.run(storeServers, func(t *tx) {
+	err := d.runAsOwner(func(t *tx) {
 		for _, s := range servers {
 			s.ChangedAt = Now()
 			d.putServer(t, s)
