@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/cdproto/page"
+
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
@@ -327,6 +329,37 @@ func TestTwoBrowsersClaimTheSameLabSeat(t *testing.T) {
 	if how != "reload" {
 		t.Error("the second tab saw that the seat was taken")
 	}
+}
+
+// A frozen tab does not keep its seat from the browser's other tabs, and takes another seat when it returns.
+func TestFrozenTabGivesUpItsLabSeat(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	b := startBrowser(t, browserOptions{})
+	waitSeat := func(tb *tab, want int) (link string) {
+		waitFor(t, fmt.Sprintf("%v to take seat %d", tb, want), labBuildTimeout, func() error {
+			state, err := tb.labState()
+			if link = state.Link; err == nil && (link == "" || state.Me != want) {
+				err = fmt.Errorf("it has seat %d: %s", state.Me, state.Ended)
+			}
+			return err
+		})
+		return link
+	}
+	frozen := b.open(startServer(t).url + "lab/room/#new&n=3")
+	link := waitSeat(frozen, 0)
+	frozen.lifecycle(page.SetWebLifecycleStateStateFrozen)
+	waitFor(t, "the frozen tab's Worker to end", callTimeout, func() error {
+		frozen.mu.Lock()
+		defer frozen.mu.Unlock()
+		if len(frozen.workers) > 0 {
+			return errors.New("it still exists")
+		}
+		return nil
+	})
+	waitSeat(b.open(link+"&server=0"), 0)
+	frozen.lifecycle(page.SetWebLifecycleStateStateActive)
+	waitSeat(frozen, 1)
 }
 
 // Two browsers share a room of five. The second browser gets the Raft through the room. In that browser the Raft panics

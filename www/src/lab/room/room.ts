@@ -89,6 +89,8 @@ function connect(seat: number, extra: boolean, handle: (message: FromProgram) =>
     model.update({ text: "This tab has lost its connection to the room. Reload it.", details, tone: "failed" }),
   );
   window.addEventListener("pagehide", () => worker.stop());
+  // A frozen Worker would keep its seat's storage locked, so that no other tab could take the seat.
+  document.addEventListener("freeze", () => worker.stop());
   return worker;
 }
 
@@ -214,6 +216,7 @@ async function boot(): Promise<void> {
   window.addEventListener("pageshow", ({ persisted }) => {
     if (persisted) location.reload();
   });
+  document.addEventListener("resume", () => location.reload());
   window.addEventListener("hashchange", () => location.reload());
   window.addEventListener("online", () => send(["retry"]));
 }
