@@ -63,6 +63,12 @@ func TestRoomOpensByItsName(t *testing.T) {
 	write(owner)
 	expect("the owner", owner, byName, "", invitation)
 
+	// A browser that is killed loses what it wrote to localStorage in its last seconds.
+	owner.eval("tabraft.leave().then(() => localStorage.clear())", nil)
+	expect("the owner without the key", owner, byName, "", "link")
+	expect("the owner, who opens the last room", owner, "{}", "", invitation)
+	expect("the owner afterwards", owner, byName, "", invitation)
+
 	expect("a stranger", guest, byName, "", "link")
 	expect("a stranger with another room's invitation", guest, byName, client.UniqueRoom().Fragment(), "link")
 	expect("a program that passes the key", guest, withKey(fmt.Sprintf("%q", invitation[len(invitation)-24:])), "",
