@@ -229,7 +229,7 @@ func (r *testRun) runGroups(groups []group, name string) error {
 }
 
 // untaggedRelease is the commit of the last release that was made before releases had tags.
-const untaggedRelease = "98e5dd52"
+const untaggedRelease = "d99a9cbd"
 
 // lastRelease returns the highest release that was made from an ancestor of this commit, which is the benchmarks'
 // baseline. A release's tag is on no branch, but its parent is.

@@ -15,13 +15,14 @@ import (
 // released.go: data stored by released versions, which every later version must open without loss. testdata/released
 // has a folder for each version, named after its commit.
 //
-//	room-link.txt         the invitation to the room
-//	origin-room.json.gz   a browser's storage of the page after the room's tabs were closed
-//	peer                  the folder of a `tabraft peer` that was the room's fourth server
-//	origin-lab.json.gz    a browser's storage with work in the lab
-//	myraft.txtar          that work, saved as a file
-//	links.json            a link of each form
-//	class-link.txt        the link of a class, whose storage is in origin-teacher.json.gz and origin-student.json.gz
+//	room-link.txt             the invitation to the room
+//	origin-room.json.gz       a browser's storage of the page after the room's tabs were closed
+//	origin-indexeddb.json.gz  the same for another room, whose two servers have their logs in IndexedDB
+//	peer                      the folder of a `tabraft peer` that was the room's fourth server
+//	origin-lab.json.gz        a browser's storage with work in the lab
+//	myraft.txtar              that work, saved as a file
+//	links.json                a link of each form
+//	class-link.txt            a class's link; its storage is in origin-teacher.json.gz and origin-student.json.gz
 //
 // A browser's storage consists of localStorage, the IndexedDB databases, and the OPFS files by path. Each object store
 // has its keyPath and its rows, as [key, value]. Bytes are in base64, and inside a row they are written as {base64}.

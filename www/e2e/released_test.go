@@ -20,7 +20,7 @@ func TestReleasedRooms(t *testing.T) {
 	// Each room has the numbered keys, two words, and the given number of other keys.
 	rooms := map[release]struct{ numbered, other int }{
 		"8f2d2fd": {300, 0}, "eb58020": {320, 0}, "7aa63890": {320, 3}, "f66aaab1": {320, 3}, "dc6af88b": {320, 3},
-		"3d486661": {320, 3}, "98e5dd52": {320, 3},
+		"3d486661": {320, 3}, "98e5dd52": {320, 3}, "d99a9cbd": {320, 3},
 	}
 	for release, keys := range rooms {
 		t.Run(string(release), func(t *testing.T) {
@@ -51,12 +51,27 @@ func TestReleasedRooms(t *testing.T) {
 	}
 }
 
+// One server's log begins with a snapshot, and the other's with its first record.
+func TestReleasedRoomInIndexedDB(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	r := startRoom(t, browserOptions{})
+	r.browser.restore(r.server, "d99a9cbd", "origin-indexeddb.json.gz")
+	tabs := []*tab{r.openTab(), r.openTab()}
+	waitVoters(t, 2, tabs...)
+	for n := range 40 {
+		r.acked[fmt.Sprintf("key %d", n)] = fmt.Sprintf("value %d", n)
+	}
+	r.put(tabs[1], "new", "yes")
+	r.waitAcked(tabs...)
+}
+
 // A student's work from a released version loads from the browser's storage and from a saved file, and still compiles.
 // The stored result of a failed test is kept.
 func TestReleasedLab(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	for _, r := range []release{"eb58020", "7aa63890", "f66aaab1", "dc6af88b", "3d486661", "98e5dd52"} {
+	for _, r := range []release{"eb58020", "7aa63890", "f66aaab1", "dc6af88b", "3d486661", "98e5dd52", "d99a9cbd"} {
 		t.Run(string(r), func(t *testing.T) { checkReleasedLab(t, r) })
 	}
 }
@@ -139,7 +154,7 @@ func TestReleasedLinks(t *testing.T) {
 func TestReleasedClass(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	for _, r := range []release{"7aa63890", "f66aaab1", "dc6af88b", "3d486661", "98e5dd52"} {
+	for _, r := range []release{"7aa63890", "f66aaab1", "dc6af88b", "3d486661", "98e5dd52", "d99a9cbd"} {
 		t.Run(string(r), func(t *testing.T) { checkReleasedClass(t, r) })
 	}
 }
