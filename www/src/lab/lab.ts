@@ -127,7 +127,7 @@ async function followLink({ files, runs, builds, debug }: Model, workspace: Work
     try {
       const given = await workspace.reader.readText(location.hash);
       dropFromLink("work");
-      if (writeArchive(given) !== files.text) await workspace.openLink(given);
+      if (writeArchive(given) !== files.text && (await workspace.openLink(given)) === "refused") return;
     } catch (error) {
       workspace.say(`The Raft in the link cannot be opened: ${(error as Error).message}.`);
     }

@@ -3,6 +3,7 @@
 import * as cm from "../../../vendor/codemirror.mjs";
 import { button, h } from "../../ui/dom";
 import { showDialog } from "../dialogs";
+import type { Backup } from "../workspace/workspace";
 import type { Files } from "./files";
 import { findRenames } from "./renames";
 import type { SourceFile } from "./source";
@@ -28,12 +29,24 @@ const colors = cm.EditorView.theme({
   },
 });
 
-/** Opens the dialog. `reverting` is called before the first change is reverted. */
-export function showChanges(title: string, earlier: readonly SourceFile[], files: Files, reverting: () => void): void {
+/** Opens the dialog. No change is reverted until `keepVersion` has succeeded once. */
+export function showChanges(
+  title: string,
+  earlier: readonly SourceFile[],
+  files: Files,
+  keepVersion: () => Promise<Backup>,
+): void {
   const shown = showDialog(title, "changes");
   const status = h("p", { role: "status" }, "Red lines are the earlier text, and green lines the current one.");
   shown.append(status);
-  let reverted = 0;
+  let reverted = 0,
+    backup: Backup | undefined;
+  const mayRevert = async () => {
+    if (reverted === 0) backup = await keepVersion();
+    if (backup !== "refused") return true;
+    status.textContent = "Nothing was reverted, because this browser cannot keep a version of your files.";
+    return false;
+  };
   const renames = findRenames(earlier, files.list),
     names = new Set([...files.list, ...earlier].map((file) => file.name));
   for (const former of renames.values()) names.delete(former);
@@ -46,17 +59,18 @@ export function showChanges(title: string, earlier: readonly SourceFile[], files
     const heading = h("h3", { tabindex: -1 }, h("code", {}, name), former ? ` (was ${former})` : note),
       box = h("div");
     shown.append(heading, box);
-    const view = mergeView(box, name, original ?? "", current ?? "", (text) => {
+    const view = mergeView(box, name, original ?? "", current ?? "", mayRevert, (text) => {
       heading.focus({ preventScroll: true }); // the button that had the focus is gone
       if (files.read(name) !== current) {
         status.textContent = `Nothing was reverted, because another tab has changed ${name}. Open this view again.`;
         return;
       }
-      if (reverted++ === 0) reverting();
+      reverted++;
       if (text === "" && original === undefined) files.remove(name);
       else files.write(name, text);
       current = files.read(name);
-      status.textContent = `Reverted: ${reverted}. Your code from before that is under File, Earlier versions.`;
+      const where = backup === "kept" ? " Your code from before that is under File, Earlier versions." : "";
+      status.textContent = `Reverted: ${reverted}.${where}`;
     });
     shown.addEventListener("close", () => view.destroy());
   }
@@ -68,11 +82,19 @@ function mergeView(
   name: string,
   original: string,
   doc: string,
+  mayRevert: () => Promise<boolean>,
   changed: (text: string) => void,
 ): cm.EditorView {
   const root = box.attachShadow({ mode: "open" });
-  const mergeControls = (kind: string, revert: (event: MouseEvent) => void) =>
-    kind === "reject" ? button("Revert this change", () => revert(new MouseEvent("click"))) : h("span");
+  const mergeControls = (kind: string, revert: (event: MouseEvent) => void) => {
+    if (kind !== "reject") return h("span");
+    const press = async () => {
+      // After a double click, the first click has removed the button.
+      if ((await mayRevert()) && control.isConnected) revert(new MouseEvent("click"));
+    };
+    const control = button("Revert this change", () => void press());
+    return control;
+  };
   const extensions = [
     cm.lineNumbers(),
     cm.goLanguage,

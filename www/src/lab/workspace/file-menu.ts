@@ -67,9 +67,10 @@ async function renameFile({ model: { files }, editor }: Workspace): Promise<void
 
 async function deleteFile(workspace: Workspace): Promise<void> {
   const { files } = workspace.model,
-    { open } = files,
-    text = files.read(open)!;
-  const kept = workspace.keepVersion(`before ${open} was deleted`);
+    { open } = files;
+  if ((await workspace.keepVersion(`before ${open} was deleted`)) === "refused") return;
+  const text = files.read(open);
+  if (text === undefined) return; // another tab has deleted it meanwhile
   files.remove(open);
   const undo = () => {
     files.write(open, files.read(open) ?? text);
@@ -77,7 +78,6 @@ async function deleteFile(workspace: Workspace): Promise<void> {
     workspace.say("");
   };
   workspace.say(`${open} was deleted. `, true, button("Undo", undo));
-  await kept;
 }
 
 function showVersions(workspace: Workspace): void {

@@ -64,22 +64,28 @@ export class Importer {
     try {
       const { files: found, whole, notes } = await this.workspace.reader.read(given);
       const duplicates = isWholeRaft(found, files.withoutService);
-      const add = () => {
+      const add = async () => {
         const overwrites = found.some((file) => (files.read(file.name) ?? file.text) !== file.text);
-        if (overwrites) void this.workspace.keepVersion(`before ${name}`);
+        const backup = overwrites ? await this.workspace.keepVersion(`before ${name}`) : "not needed";
+        if (backup === "refused") return;
         for (const file of found) files.write(file.name, file.text);
         files.choose(found[0]!.name);
-        const words = [`Imported ${namesOf(found)}.`, ...(overwrites ? [previousWork] : []), ...notes];
+        const words = [`Imported ${namesOf(found)}.`, ...(backup === "kept" ? [previousWork] : []), ...notes];
         this.workspace.say(words.join(" "), notes.length === 0);
         this.#isWholeRaft = duplicates; // do not offer the replacement again
       };
       if (whole || alone) {
-        await this.workspace.replaceRaft(found, `before ${name}`, `This is ${name}.`, notes);
+        const backup = await this.workspace.replaceRaft(found, `before ${name}`, `This is ${name}.`, notes);
+        if (backup === "refused") return;
         files.activate(serviceIn(found, files.services));
         if (!gaps.current()) runs.choose(runs.parts[0]!);
       } else if (duplicates) {
-        this.#askWhole(name, () => given, button("Add it anyway", add));
-      } else add();
+        this.#askWhole(
+          name,
+          () => given,
+          button("Add it anyway", () => void add()),
+        );
+      } else await add();
     } catch (error) {
       this.#refuse(name, (error as Error).message);
     }

@@ -18,8 +18,7 @@ export function sincePassed(workspace: Workspace): HTMLElement {
       const tests = runs.all.filter(({ test }) => test.part === part);
       if (!tests.every((test) => test.state === "passed" && built?.tested.includes(test.testedText))) continue;
       const { archive } = built!;
-      if (lastPass(part)?.archive !== archive)
-        void workspace.addVersion({ at: Date.now(), why: `when part ${part} passed`, archive, part });
+      if (lastPass(part)?.archive !== archive) void workspace.keepPassedVersion(part, archive);
     }
   });
 

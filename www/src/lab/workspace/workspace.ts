@@ -46,9 +46,21 @@ interface Folder {
   tells?: Plan;
 }
 
+/**
+ * What became of the work before a change. Starter files need no version. After "refused", which the page has already
+ * explained, the work must stay as it is.
+ */
+export type Backup = "kept" | "not needed" | "refused";
+
 /** Reports whether this page displays a folder served by `tabraft lab serve`. */
 export function showsFolder(): boolean {
   return location.search === "?folder";
+}
+
+/** Says why the storage has failed. */
+function causeOf(error: unknown): string {
+  if (error instanceof DOMException && error.name === "QuotaExceededError") return "its storage or the disk is full";
+  return error instanceof NewerData ? error.message : String(error);
 }
 
 export class Workspace {
@@ -173,12 +185,17 @@ export class Workspace {
     const { codeOf } = freshStart();
     if (codeOf === "" || this.#isStartingAfresh) return false;
     this.#isStartingAfresh = true;
-    const written = await this.#replace(
+    const backup = await this.#replace(
       () => this.lab.starts[0]!.files,
       `by ${codeOf}, before a new student began`,
       "You have started afresh.",
     );
-    this.say(written ? `You have started afresh. The code of ${codeOf} is under File, Earlier versions.` : "", true);
+    if (backup === "refused") {
+      this.#isStartingAfresh = false;
+      return false;
+    }
+    const words = `You have started afresh. The code of ${codeOf} is under File, Earlier versions.`;
+    this.say(backup === "kept" ? words : "", true);
     this.model.gaps.restore({ right: {}, chosen: 0 });
     await this.#persist(true);
     noteCodeSetAside();
@@ -199,32 +216,29 @@ export class Workspace {
     if (!this.#saveTimer && !this.folder) this.#saveTimer = window.setTimeout(() => void this.#persist(), saveAfter);
   }
 
-  /** Replaces all files. Resolves to true if there was previous work, which is kept as an earlier version. */
-  async #replace(files: () => readonly SourceFile[], why: string, words: string): Promise<boolean> {
-    let text: string, written: boolean;
-    do {
-      ({ text } = this.model.files);
-      written = await this.keepVersion(why);
-    } while (text !== this.model.files.text); // an edit has arrived meanwhile
+  /** Replaces all files, unless they cannot be kept as an earlier version. */
+  async #replace(files: () => readonly SourceFile[], why: string, words: string): Promise<Backup> {
+    const backup = await this.keepVersion(why);
+    if (backup === "refused") return backup;
     const next = files();
     this.model.files.replace(next, fileOfMake(next));
     this.model.runs.clear();
     this.model.gaps.begin();
-    this.#sayReplaced(words, written);
+    this.#sayReplaced(words, backup);
     this.#showLinkNotice(false);
-    return written;
+    return backup;
   }
 
   /**
    * Replaces the Raft, along with any services that `given` includes. The student's other services are kept, with the
-   * packages that they import, but are inactive until they are opened. Resolves to true if there was previous work.
+   * packages that they import, but are inactive until they are opened.
    */
   async replaceRaft(
     given: readonly SourceFile[],
     why: string,
     words: string,
     notes: readonly string[] = [],
-  ): Promise<boolean> {
+  ): Promise<Backup> {
     if (given.length === 0) throw new Error("it contains no files");
     const { files, gaps } = this.model,
       folders = this.#servicesBesides(given);
@@ -237,11 +251,12 @@ export class Workspace {
         (file) => services.includes(file) || (needed.has(folderOf(file.name)) && isMissing(folderOf(file.name))),
       );
     };
-    const written = await this.#replace(() => [...given, ...kept()], why, words);
+    const backup = await this.#replace(() => [...given, ...kept()], why, words);
+    if (backup === "refused") return backup;
     if (folders.includes(files.folder)) gaps.resume("");
     if (folders.includes(files.service)) files.activate(serviceIn(given, files.services));
     if (folders.length + notes.length > 0) this.#sayKept([this.notice.textContent, ...notes].join(" "), folders);
-    return written;
+    return backup;
   }
 
   /** Returns the folders of the student's services that `given` does not include. */
@@ -268,10 +283,13 @@ export class Workspace {
     await this.replaceRaft(files, `before ${title}`, "You have started over.");
   }
 
-  async openLink(files: readonly SourceFile[]): Promise<void> {
-    if (!(await this.replaceRaft(files, beforeLink, "This code came from a link."))) return;
-    this.#sayKept("", this.#servicesBesides(files));
-    this.#showLinkNotice(true);
+  async openLink(files: readonly SourceFile[]): Promise<Backup> {
+    const backup = await this.replaceRaft(files, beforeLink, "This code came from a link.");
+    if (backup === "kept") {
+      this.#sayKept("", this.#servicesBesides(files));
+      this.#showLinkNotice(true);
+    }
+    return backup;
   }
 
   async #undoLink(): Promise<void> {
@@ -335,32 +353,45 @@ export class Workspace {
   async startService(folder: string): Promise<void> {
     if (this.model.files.present.includes(folder)) {
       const part = partOf(this.lab.services, folder),
-        written = await this.keepVersion(`before part ${part} was reset`);
+        backup = await this.keepVersion(`before part ${part} was reset`);
+      if (backup === "refused") return;
       this.#putService(folder, this.lab.services[folder]!.files);
       for (const test of this.model.runs.ofService(folder)) test.clear();
-      this.#sayReplaced(`Part ${part} was reset.`, written);
+      this.#sayReplaced(`Part ${part} was reset.`, backup);
     }
     await this.openService(folder);
   }
 
-  /**
-   * Stores the current files as an earlier version. Stores nothing and returns false if they are unmodified starter
-   * files.
-   */
-  async keepVersion(why: string): Promise<boolean> {
-    const version = { at: Date.now(), why, archive: this.model.files.text };
-    if (this.lab.starts.some((start) => writeArchive(start.files) === version.archive)) return false;
-    await this.addVersion(version);
-    return true;
+  /** Stores the current files as an earlier version. Whatever overwrites or deletes work must wait for this. */
+  async keepVersion(why: string): Promise<Backup> {
+    const { files } = this.model;
+    try {
+      for (;;) {
+        const archive = files.text;
+        if (this.lab.starts.some((start) => writeArchive(start.files) === archive)) return "not needed";
+        await this.#addVersion({ at: Date.now(), why, archive });
+        if (archive === files.text) return "kept"; // otherwise an edit has arrived meanwhile
+      }
+    } catch (error) {
+      this.say(
+        `Your files were not changed, because this browser cannot keep a version of them: ${causeOf(error)}. ` +
+          "Choose “Save as a file” in the menu, and try again when the storage works.",
+      );
+      set(this.notice, "data-state", "failed");
+      return "refused";
+    }
   }
 
-  async addVersion(version: Version): Promise<void> {
-    this.versions.unshift(version); // available even if storage fails
-    await this.#store
-      .addVersion(version)
-      .then(() => this.#loadVersions())
-      .catch((error: unknown) => this.#reportStorageError(error));
+  /** Stores the files that have passed a part. */
+  async keepPassedVersion(part: string, archive: string): Promise<void> {
+    const version = { at: Date.now(), why: `when part ${part} passed`, archive, part };
+    await this.#addVersion(version).catch((error: unknown) => this.#reportStorageError(error));
+  }
+
+  async #addVersion(version: Version): Promise<void> {
+    await this.#store.addVersion(version);
     this.#channel?.postMessage("version");
+    await this.#loadVersions();
   }
 
   async #loadVersions(): Promise<void> {
@@ -376,10 +407,10 @@ export class Workspace {
   /** Shows the changes since a version. */
   async compare(version: Version): Promise<void> {
     const files = await this.#filesOf(version),
-      reverting = () => void this.keepVersion("before changes were reverted");
+      keepVersion = () => this.keepVersion("before changes were reverted");
     const reason = version.sitting ? `of ${new Date(version.at).toLocaleString()}` : version.why;
     const since = version.part ? `part ${version.part} passed` : `the version ${reason}`;
-    if (files) showChanges(`Changes since ${since}`, files, this.model.files, reverting);
+    if (files) showChanges(`Changes since ${since}`, files, this.model.files, keepVersion);
   }
 
   #filesOf({ archive }: Version): Promise<SourceFile[] | void> {
@@ -388,9 +419,9 @@ export class Workspace {
       .catch((error: unknown) => this.say(`This version cannot be opened now: ${(error as Error).message}.`));
   }
 
-  #sayReplaced(words: string, written: boolean): void {
+  #sayReplaced(words: string, backup: Backup): void {
     this.#replaced = { at: Date.now(), words };
-    this.say(written ? `${words} ${previousWork}` : words, true);
+    this.say(backup === "kept" ? `${words} ${previousWork}` : words, true);
   }
 
   /** Shows a notice. If `passing` is true, the notice disappears after a few seconds. */
@@ -492,11 +523,8 @@ export class Workspace {
       );
       return;
     }
-    const why =
-      error instanceof DOMException && error.name === "QuotaExceededError"
-        ? "its storage or the disk is full"
-        : String(error);
-    this.say(`This browser cannot store your work: ${why}. Choose “Save as a file” in the menu before you leave.`);
+    const advice = "Choose “Save as a file” in the menu before you leave.";
+    this.say(`This browser cannot store your work: ${causeOf(error)}. ${advice}`);
   }
 
   async #follow(reloaded: () => void): Promise<void> {

@@ -1,0 +1,95 @@
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
+)
+
+// oversizedVersions makes each of the lab's earlier versions exceed the quota while window.isFull is set. The work
+// itself still fits, so the page could overwrite it.
+var oversizedVersions = fmt.Sprintf(`{
+	const { put } = IDBObjectStore.prototype, ballast = new Uint8Array(%d);
+	for (let i = 0; i < ballast.length; i += 65536) crypto.getRandomValues(ballast.subarray(i, i + 65536));
+	IDBObjectStore.prototype.put = function (value, key) {
+		return put.call(this, window.isFull && key?.[0] === "version" ? { ...value, ballast } : value, key);
+	};
+}`, testQuota+1<<20)
+
+func TestLabKeepsWorkOfWhichItCannotStoreAVersion(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	s, b := startServer(t), startBrowser(t, browserOptions{})
+	b.quota(strings.TrimSuffix(s.url, "/"), testQuota)
+	tb := b.openLab(s.url)
+	tb.eval(oversizedVersions, nil)
+	tb.keepCopiesIn("window.link")
+	tb.fileMenu("Copy a link")
+	waitTrue(t, tb, "the link", loadTimeout, `"link" in window`)
+	tb.eval(`lab.write("first.go", "package raft\n")`, nil)
+	tb.fileMenu("the course's empty skeleton")
+	tb.waitFiles("raft.go util.go persister.go")
+	tb.eval(`lab.write("mine.go", "package raft // three weeks of work\n"), lab.write("kvraft/a.go", "package a\n")`, nil)
+	var work string
+	tb.eval(`(window.isFull = true), lab.save()`, &work)
+
+	drop := func(name, text string) func() {
+		return func() {
+			path := filepath.Join(t.TempDir(), name)
+			must.Succeed(t, os.WriteFile(path, []byte(text), 0o600))
+			tb.dropPath(path)
+		}
+	}
+	pressInVersions := func(label string) {
+		tb.fileMenu("Earlier versions")
+		tb.labPress("dialog.versions li:last-child", label)
+	}
+	wantWork := func(after string) {
+		t.Helper()
+		var now string
+		if tb.eval("lab.save()", &now); now != work {
+			t.Fatalf("after %s, the files are:\n%.300s", after, now)
+		}
+	}
+	for name, overwrite := range map[string]func(){
+		"starting over":   func() { tb.fileMenu("the course's empty skeleton") },
+		"a deletion":      func() { tb.fileMenu("Delete ") },
+		"a part's reset":  func() { tb.fileMenu("Reset part") },
+		"a link":          func() { tb.leaveBy(`location.assign(link)`) },
+		"a restore":       func() { pressInVersions("Restore") },
+		"a file's import": drop("mine.go", "package raft\n"),
+		"a Raft's import": drop("myraft.txtar", release("98e5dd52").read(t, "myraft.txtar")),
+	} {
+		tb.eval(`document.querySelector(".notice-line > span").replaceChildren()`, nil)
+		overwrite()
+		waitText(t, tb, ".notice-line:not(.from-link)", "cannot keep a version of them: its storage or the disk is full",
+			loadTimeout)
+		wantWork(name)
+	}
+
+	pressInVersions("Compare")
+	waitText(t, tb, "dialog.changes", "mine.go (new)", loadTimeout)
+	tb.eval(`document.querySelector("dialog.changes > div").shadowRoot.querySelector("button").click()`, nil)
+	waitText(t, tb, "dialog.changes", "Nothing was reverted", loadTimeout)
+	wantWork("a revert")
+	tb.eval(`document.querySelector("dialog.changes").close()`, nil)
+
+	var listed int
+	tb.fileMenu("Earlier versions")
+	if tb.eval(`document.querySelectorAll("dialog.versions[open] li").length`, &listed); listed != 1 {
+		t.Errorf("%d versions are listed, and one is stored", listed)
+	}
+	tb.eval(`document.querySelector("dialog.versions[open]").close(), (window.isFull = false)`, nil)
+	tb.fileMenu("the course's empty skeleton")
+	waitTrue(t, tb, "the skeleton", loadTimeout, `!lab.save().includes("three weeks")`)
+	tb.reload()
+	tb.waitVersion("skeleton")
+	tb.fileMenu("Earlier versions")
+	tb.labPress("dialog.versions li:first-child", "Restore")
+	waitTrue(t, tb, "the work", loadTimeout, `lab.save().includes("three weeks")`)
+}
