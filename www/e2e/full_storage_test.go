@@ -93,3 +93,13 @@ func TestLabKeepsWorkOfWhichItCannotStoreAVersion(t *testing.T) {
 	tb.labPress("dialog.versions li:first-child", "Restore")
 	waitTrue(t, tb, "the work", loadTimeout, `lab.save().includes("three weeks")`)
 }
+
+// A quota does not apply to localStorage, which accepts the class from memory here, as it does on a full disk.
+func TestTeacherIsWarnedWithoutSpace(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	s, b := startServer(t), startBrowser(t, browserOptions{})
+	b.quota(strings.TrimSuffix(s.url, "/"), 32<<10)
+	teacher, _ := b.openClass(s.url)
+	waitText(t, teacher, "body", "This browser cannot store the class", loadTimeout)
+}

@@ -80,6 +80,6 @@ async function open(room: Classroom, file: File, report: (text: string) => void)
 /** Switches this page to another class. The current one remains stored in this browser. */
 function switchClass(room: Classroom, kept = newClass()): void {
   room.end();
-  storeClass(kept, codeOfClass(kept));
+  void storeClass(kept, codeOfClass(kept)); // the next page warns if the storage fails
   location.reload();
 }

@@ -34,7 +34,7 @@ export class Classroom {
   readonly changed = new Emitter();
   /** True from a failed or lost connection to the signaling server until the next one succeeds. */
   unreachable = false;
-  /** False if the browser refused to store the class. */
+  /** False once the browser has failed to store the class. It may not write localStorage again until it restarts. */
   isStored = true;
   #roster: Roster;
   #secret: Uint8Array;
@@ -237,6 +237,10 @@ export class Classroom {
     if (this.#ended) return;
     clearTimeout(this.#saveTimer);
     this.#saveTimer = 0;
-    this.isStored = storeClass(this.stored, this.code);
+    void storeClass(this.stored, this.code).then((isStored) => {
+      if (isStored || !this.isStored) return;
+      this.isStored = false;
+      this.changed.emit();
+    });
   }
 }

@@ -2,6 +2,7 @@
 
 import { toLink } from "../ui/bytes";
 import { remember, remembered } from "../client/web-storage";
+import { Database } from "../lab/workspace/indexed-db";
 import { maxFacts, merge, readFacts, type Facts } from "./facts";
 import { studentKeys, teacherKeys } from "./member";
 import { maxStudents, type StoredClass } from "./roster";
@@ -73,16 +74,34 @@ export function storedClasses(): { code: string; people: number }[] {
     .map((code) => ({ code, people: Object.keys(storedClass(code)?.people ?? {}).length }));
 }
 
-/** Stores a class, merged with any changes that another tab has stored. Returns false if the browser refuses. */
-export function storeClass(kept: StoredClass, code: string): boolean {
+/**
+ * Stores a class at once, merged with any changes that another tab has stored. Resolves to false if the browser
+ * refuses, or if the disk has no room for the class.
+ */
+export async function storeClass(kept: StoredClass, code: string): Promise<boolean> {
   const text = writeClass(merged(kept, storedClass(code)));
   remember(`${key}.${code}`, text);
   remember(key, code);
   try {
-    return localStorage.getItem(`${key}.${code}`) === text;
+    if (localStorage.getItem(`${key}.${code}`) !== text) return false;
+    await requireSpace(2 * text.length); // a character may take two bytes
+    return true;
   } catch {
     return false;
   }
+}
+
+const spaceCheck = new Database("tabraft-space-check", "zeros");
+/** Browsers need some space for their own records, too. In bytes. */
+const spareSpace = 64 << 10;
+
+/**
+ * Rejects unless the disk has room for some bytes. localStorage answers from memory, and never reports that its later
+ * write has failed. IndexedDB does report that. It stores a Blob in a new file, so its own free pages cannot hide a
+ * full disk.
+ */
+function requireSpace(bytes: number): Promise<void> {
+  return spaceCheck.run("readwrite", (store) => store.put(new Blob([new ArrayBuffer(bytes + spareSpace)]), "last"));
 }
 
 function merged(kept: StoredClass, other: StoredClass | undefined): StoredClass {

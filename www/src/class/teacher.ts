@@ -116,9 +116,10 @@ function showNotice(words: string): void {
 function warningText(): string {
   if (signalAddress() === "")
     return "Classes need a signaling server, and this site has none. Run tabraft serve, and open /class/ there.";
+  if (!room.isStored)
+    return "This browser cannot store the class; perhaps the disk is full. Save it as a file before you leave.";
   if (room.unreachable)
     return "The signaling server is unreachable. Students can keep working while this page reconnects.";
-  if (!room.isStored) return "This browser cannot store the class. Save it as a file before you leave.";
   return loadError;
 }
 
