@@ -66,6 +66,19 @@ func (f *file) isCall(n ast.Node) bool {
 	return false
 }
 
+// isOrdered reports whether Go evaluates an expression in the order of the calls beside it, although it cannot
+// synchronize. In `len(rf.log), rf.unlock()`, the log is read while the lock is still held.
+func (f *file) isOrdered(e ast.Expr) bool {
+	switch e := e.(type) {
+	case *ast.CallExpr:
+		isToSlice := f.Types[e.Fun].IsType() && is[*types.Slice](f.TypeOf(e))
+		return f.Types[e.Fun].IsBuiltin() || isToSlice && is[*types.Basic](f.TypeOf(e.Args[0])) // as in []byte(text)
+	case *ast.SliceExpr, *ast.TypeAssertExpr:
+		return true
+	}
+	return false
+}
+
 // evaluate rewrites a list of operands that are read.
 func (f *file) evaluate(list ...ast.Expr) {
 	defer f.beginOperands(list)()
@@ -134,6 +147,9 @@ func (f *file) expression(e ast.Expr, u use) {
 	}
 	if e == f.operands.lastCall && f.operands.postponed > 0 {
 		defer f.wrap(e, ")", "_race.After(%d, ", f.operands.postponed)()
+	}
+	if call := f.operands.lastCall; call != nil && e.End() <= call.Pos() && f.isOrdered(e) {
+		defer f.beginOperands([]ast.Expr{e})()
 	}
 	if u != address && t.Addressable() && f.isShared(e) {
 		defer f.noteVariable(e, u)()

@@ -220,6 +220,29 @@ func init() {
 			panic(value)
 		}
 	}
+	All["some operands are read before a call that unlocks"] = func() {
+		var s struct {
+			mu      sync.Mutex
+			log     []int
+			votes   map[int]bool
+			name    string
+			command any
+		}
+		s.log, s.votes, s.command = []int{1, 2}, map[int]bool{}, 1
+		unlock := func() bool {
+			s.mu.Unlock()
+			return true
+		}
+		use := func(...any) {}
+		go func() {
+			time.Sleep(time.Second)
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			s.log, s.votes[1], s.name, s.command = nil, true, "S1", 2
+		}()
+		s.mu.Lock()
+		use(len(s.log)-1, len(s.votes), append([]int{}, s.log...), s.log[1:], []byte(s.name), s.command.(int), unlock())
+	}
 	All["assignment follows its receive"] = func() {
 		f, c := new(future), make(chan int, 1)
 		go func() { c <- f.value }()

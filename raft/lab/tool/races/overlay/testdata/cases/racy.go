@@ -82,6 +82,16 @@ func init() {
 			rf.term = rf.length() // write rf.term
 		})
 	}
+	All["len before a call that locks"] = func() {
+		rf := new(Raft)
+		both(func() {
+			rf.mu.Lock()
+			rf.log = nil // write rf.log
+			rf.mu.Unlock()
+		}, func() {
+			fmt.Fprint(io.Discard, len(rf.log), rf.length()) // other
+		})
+	}
 	All["write under RLock"] = func() {
 		rf := new(Raft)
 		both(func() {
