@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"testing"
 	"testing/synctest"
+	"time"
 )
 
 // inBubble runs f in virtual time. Goroutines that f started and that are blocked forever are abandoned.
@@ -55,6 +56,11 @@ var prepare = sync.OnceFunc(func() {
 	signal.Notify(none, syscall.Signal(0))
 	signal.Stop(none)
 	initialGODEBUG = os.Getenv("GODEBUG")
+	if runtime.GOARCH != "wasm" {
+		// Otherwise the first log.Printf would load the time zone. That reads the clock and locks the environment,
+		// which draws one of the seed's delays and shifts all later ones. WebAssembly does neither.
+		time.Now().Zone()
+	}
 })
 
 // initialGODEBUG is the value of GODEBUG when the process started.
@@ -72,8 +78,8 @@ func setGODEBUG(anyOrder bool, seed int32) {
 	os.Setenv("GODEBUG", strings.TrimPrefix(initialGODEBUG+",tracebacklabels=1,randseednop=0,anyorder="+order, ","))
 }
 
-// seedGlobal seeds the global source of math/rand, which students use for election timeouts. There is one such source
-// per process, so runs must not overlap. math/rand/v2, scheduling, select and map iteration cannot be seeded this way.
+// seedGlobal seeds the global source of math/rand, which students use for election timeouts. There is one such
+// source per process, so runs must not overlap. math/rand/v2, scheduling, select and map iteration follow orderSeed.
 func seedGlobal(seed uint64) {
 	rand.Seed(int64(seed)) //lint:ignore SA1019 there is no other way to seed a program that uses the package's functions
 }

@@ -1,7 +1,6 @@
 package suite
 
 import (
-	"runtime"
 	"strings"
 	"time"
 	_ "unsafe" // for go:linkname
@@ -21,13 +20,12 @@ const goOdds, lockOdds = 3, 12
 const FirstDelayed = 2_000_001
 
 // HasDelays reports whether a run in virtual time with this seed delays some of the student's goroutines when they
-// start or take a lock. Links and grades store seeds, so the run of a seed must never change. A seed below FirstDelayed
-// therefore has delays only if it runs on all cores, where no run is reproducible anyway.
+// start or take a lock. Links and grades store seeds, so the run of a seed must never change.
 func HasDelays(seed uint64) bool {
 	if seed >= FirstLate {
 		return isBusy(seed)
 	}
-	return seed >= FirstDelayed || OnAllCores(seed) && runtime.GOARCH != "wasm"
+	return seed >= FirstDelayed
 }
 
 // FirstLate is the start of the range of seeds that model a busy computer. Lower seeds must keep their runs.
@@ -164,10 +162,8 @@ func isStudentCall(pc uintptr, function string) bool {
 
 //go:norace
 func randomDelay(odds uint64) time.Duration {
-	delayState += 0x9e3779b97f4a7c15 // SplitMix64
-	z := (delayState ^ delayState>>30) * 0xbf58476d1ce4e5b9
-	z = (z ^ z>>27) * 0x94d049bb133111eb
-	if z ^= z >> 31; z%odds != 0 {
+	z := splitmix(&delayState)
+	if z%odds != 0 {
 		return 0
 	}
 	hasDelayed = true

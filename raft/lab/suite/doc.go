@@ -28,17 +28,15 @@
 //
 // # Seeds
 //
-// A seed decides the network, the test's own choices, and the results of the math/rand functions
-// that the student calls. Under GOOS=js, with harness/seeded in the host, the same seed gives the
-// same run, byte for byte.
+// A seed decides the network, the test's own choices, and the results of the math/rand functions that the student
+// calls. With the runtime of package toolchain, it also decides select, maps, math/rand/v2 and crypto/rand. A new
+// process then repeats the seed's run byte for byte, natively on one core, and under WebAssembly with harness/seeded in
+// the host. From FirstLate on, both have the same run. Result.Digest shows whether two runs were identical, and
+// www/docs/reference/lab.md has the limits.
 //
 // From seed 1,000,001 on, the seed also decides which of several goroutines runs first (AnyOrder). From 2,000,001 on,
 // some goroutines are also delayed when they start or take a lock (HasDelays). Both need the runtime of package
 // toolchain. From 3,000,001 on, two of three seeds model a busy computer instead, with late wakeups and late requests.
-//
-// In a native program, Go's scheduler also affects the order of simultaneous events. On one core most runs repeat event
-// by event, and on all cores (OnAllCores) few do, although the result line is nearly always the same. Result.Digest
-// shows whether two runs were identical.
 //
 // # Extra steps
 //
@@ -72,6 +70,7 @@
 //	                control of a run: virtual time, deadlocks, endless loops, panics
 //	delays.go experiment.go
 //	                the delays of a seed, and the runs that delay a single line instead
+//	crypto.go       the bytes of crypto/rand in a native run
 //	recorded.go     the replay of an instrumented program: see package record
 //	suite.go gotest.go patched.go result.go
 //	                Run, Test, and their output

@@ -23,8 +23,7 @@ type Options struct {
 	// Year is the course's year, for the result lines.
 	Year course.Year
 	// Seed determines the tester's and the network's choices; 0 selects a random seed. Each test mixes its name into
-	// the seed. In virtual time, a native program runs three of four seeds on one core, where runs are mostly
-	// repeatable, and the others on all cores (OnAllCores).
+	// the seed. The package comment says when a seed repeats its run.
 	Seed uint64
 	// Count is how many times each test runs, with seeds Seed, Seed+1, ...; 0 means once.
 	Count int
@@ -118,16 +117,18 @@ func Run(o Options) (Report, error) {
 	return report, nil
 }
 
-// OnAllCores reports whether a run with this seed uses all cores, also in virtual time.
-func OnAllCores(seed uint64) bool { return seed%4 == 0 }
+// OnAllCores reports whether a run with this seed uses all cores, also in virtual time. Such a run does not repeat, so
+// only a program with Go's race detector has any. On one core, that detector misses a Start without its lock, because
+// the tester's own locks then order the calls.
+func OnAllCores(seed uint64) bool { return hasGosDetector && seed%4 == 0 }
 
 // FirstAnyOrder is the lowest seed that randomizes goroutine scheduling: see AnyOrder.
 const FirstAnyOrder = 1_000_001
 
 // AnyOrder reports whether this seed randomizes the order of goroutines that are runnable at the same virtual time on
-// one core. Go's own order is close to the order of creation, which hides races. Lower seeds keep Go's order, so that
-// old links reproduce their runs.
-func AnyOrder(seed uint64) bool { return seed >= FirstAnyOrder && !OnAllCores(seed) }
+// one core. Go's own order is close to the order of creation, which hides races. Multiples of 4 and lower seeds keep
+// Go's order, so that old links reproduce their runs.
+func AnyOrder(seed uint64) bool { return seed >= FirstAnyOrder && seed%4 != 0 }
 
 // runOnce runs one test with one seed.
 func (o *Options) runOnce(t *testing.T, c Case, lab Lab, seed uint64) Result {
@@ -137,6 +138,7 @@ func (o *Options) runOnce(t *testing.T, c Case, lab Lab, seed uint64) Result {
 	}
 	setGODEBUG(!o.Real && AnyOrder(seed) && runtime.GOMAXPROCS(0) == 1, orderSeed(seed, c.Name))
 	seedGlobal(mixSeed(seed, c.Name))
+	seedCrypto(seed, o.Real)
 	setDelays(seed, c.Name)
 	if !c.Service {
 		c.Year = o.Year

@@ -53,8 +53,6 @@ var (
 		rejoin func(bubble unsafe.Pointer)
 		label  func(key string) string
 	}
-	//go:linkname timeSlice runtime.recordTimeSlice
-	timeSlice time.Duration
 	//go:linkname onWrite os.recordWrite
 	onWrite func(text string)
 )
@@ -139,7 +137,6 @@ func Start(until time.Duration) {
 		return
 	}
 	runtime.GOMAXPROCS(1)
-	timeSlice = 250 * time.Millisecond
 	debug.SetGCPercent(-1)
 	debug.SetMemoryLimit(maxMemory)
 	if runtime.GOARCH == "wasm" {

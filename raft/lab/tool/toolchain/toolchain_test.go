@@ -2,6 +2,7 @@ package toolchain
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -92,6 +93,31 @@ func main() {
 	run := changed.Command(t.Context(), "run", ".")
 	if out, err := run.CombinedOutput(); string(out) != "false true " {
 		t.Errorf("%s, %v", out, err)
+	}
+}
+
+// Neither real time nor chance changes the order of a seeded bubble's events.
+func TestRunRepeats(t *testing.T) {
+	tier.Lab(t)
+	dir, err := filepath.Abs(filepath.Join("testdata", "repeats"))
+	must.Succeed(t, err)
+	changed, err := ForRafts(t.Context(), dir, t.TempDir())
+	must.Succeed(t, err)
+	program := Executable(t.TempDir(), "repeats")
+	_, err = Output(t.Context(), changed.Command(t.Context(), "build", "-o", program, "."))
+	must.Succeed(t, err)
+	order := func(args ...string) string {
+		out, err := Output(t.Context(), exec.CommandContext(t.Context(), program, args...))
+		must.Succeed(t, err)
+		return string(out)
+	}
+	for _, name := range []string{
+		"slow-code", "watchdog", "watchdog-and-Gosched", "earlier-work", "contended-lock", "large-map",
+	} {
+		// A run may change if the operating system suspends the program for longer than a time slice.
+		if calm, disturbed := order(name), order(name, "disturbed"); calm != disturbed && disturbed != "suspended" {
+			t.Errorf("%s: the order was %s, and then %s", name, calm, disturbed)
+		}
 	}
 }
 

@@ -16,6 +16,7 @@ func HoldBubble(seed uint64) {
 	if !bubbleWasHeld {
 		heldBubble, bubbleWasHeld, orderState, randState = getg().bubble, true, seed, ^seed
 		heldBubble.incActive()
+		resetSchedtick()
 	}
 }
 

@@ -19,6 +19,9 @@ func swapRandomly(pp *p, gp *g, h, t uint32) *g {
 	if anyOrder.Load() == 0 || gp.bubble == nil {
 		return gp
 	}
+	if GOARCH != "wasm" {
+		return swapInBubble(pp, gp, h, t)
+	}
 	i := h + orderRandn(gp, t-h+1)
 	if i == t {
 		return gp

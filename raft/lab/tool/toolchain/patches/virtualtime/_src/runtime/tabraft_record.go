@@ -14,9 +14,6 @@ var recordHooks = struct {
 	label  func(key string) string
 }{leaveBubble, rejoinBubble, labelValue}
 
-//go:linkname recordTimeSlice
-var recordTimeSlice int64
-
 // savedRand holds the state of the runtime's shared generators while a goroutine is outside its bubble. Their sequence
 // is reproducible only under WebAssembly, which has one thread and no preemption.
 var savedRand m
