@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"path"
+	"slices"
 	"strings"
 
 	"tabraft/raft/lab/harness/rules"
-	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/races"
 	"tabraft/raft/lab/tool/races/overlay"
@@ -20,10 +20,8 @@ type RaceCheck func(ctx context.Context, test suite.Case, seed uint64) (Result, 
 
 // RaceCheckIn returns the RaceCheck for a program from BuildForRaces.
 func RaceCheckIn(program string, real bool) RaceCheck {
-	return func(ctx context.Context, test suite.Case, seed uint64) (r Result, err error) {
-		request := runner.Request{Test: test.ID(), Seed: seed, Count: 1, Mode: suite.CourseOnly, Real: real}
-		_, err = runRequest(ctx, program, request, test, func(result Result) { r = result })
-		return r, err
+	return func(ctx context.Context, test suite.Case, seed uint64) (Result, error) {
+		return runProgram(ctx, program, real, task{test, seed, suite.CourseOnly})
 	}
 }
 
@@ -66,6 +64,38 @@ func (check RaceCheck) after(ctx context.Context, test suite.Case, r Result) Res
 		r.Warnings = append(r.Warnings, r.Test+" was not checked for data races, because "+WhyUnchecked(err))
 	}
 	return r
+}
+
+// BehindFailure looks for a data race in the failed runs of a report: in the one that is shown, and in the first of
+// each other test. It returns the first race that it finds with its run, or nil. The race need not be the cause.
+func (check RaceCheck) BehindFailure(ctx context.Context, report *Report) (failed *Result, race *suite.Failure) {
+	shown := report.Shown()
+	if check == nil || shown == nil || shown.HasRace() {
+		return nil, nil
+	}
+	runs := []*Result{shown}
+	for i := range report.Results {
+		runs = append(runs, &report.Results[i])
+	}
+	checked := map[string]bool{}
+	for _, r := range runs {
+		i := slices.IndexFunc(report.cases, func(c suite.Case) bool { return c.ID() == r.Test })
+		if i < 0 || r.Failure == nil || r.HasRace() || reachedLimit(r.Failure) || checked[r.Test] {
+			continue
+		}
+		checked[r.Test] = true
+		if extra, err := check(ctx, report.cases[i], r.Seed); err == nil && extra.HasRace() {
+			return r, extra.Failure
+		}
+	}
+	return nil, nil
+}
+
+// reachedLimit reports whether a run has failed at a limit of time, work or memory. With the detector, it would take
+// even longer to get there.
+func reachedLimit(f *suite.Failure) bool {
+	return f.Running || slices.Contains([]rules.Kind{rules.Spin, rules.TooMuchWork, rules.Timeout}, f.Kind) ||
+		strings.Contains(f.Message, " of memory")
 }
 
 // WhyUnchecked completes "not checked for data races, because". err is the error of a build or a run with the lab's

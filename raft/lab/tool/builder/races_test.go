@@ -35,3 +35,36 @@ func TestOnlyARaceInTheExtraRunChangesAVerdict(t *testing.T) {
 		}
 	}
 }
+
+func TestFailedRunsAreCheckedUnlessTheyReachedALimit(t *testing.T) {
+	report := &Report{}
+	for _, f := range []struct {
+		test    string
+		failure *suite.Failure
+	}{
+		{"Spins", &suite.Failure{Kind: rules.Spin}},
+		{"Works", &suite.Failure{Kind: rules.TooMuchWork}},
+		{"Hangs", &suite.Failure{Kind: rules.Timeout}},
+		{"Grows", &suite.Failure{Message: "the program ended: the test uses more than 2048 MiB of memory"}},
+		{"Passes", nil},
+		{"Clean", &suite.Failure{Kind: rules.NoLeader}},
+		{"Clean", &suite.Failure{Kind: rules.NoLeader}},
+		{"Racy", &suite.Failure{Kind: rules.Panicked}},
+		{"Later", &suite.Failure{Kind: rules.NoLeader}},
+	} {
+		report.cases = append(report.cases, suite.Case{Name: f.test, Service: true})
+		report.Results = append(report.Results, Result{Result: suite.Result{Test: f.test, Failure: f.failure}})
+	}
+	var checked []string
+	check := RaceCheck(func(_ context.Context, test suite.Case, _ uint64) (r Result, err error) {
+		checked = append(checked, test.Name)
+		if test.Name == "Racy" {
+			r.Failure = &suite.Failure{Kind: rules.DataRace}
+		}
+		return r, nil
+	})
+	failed, race := check.BehindFailure(t.Context(), report)
+	if race == nil || failed.Test != "Racy" || strings.Join(checked, " ") != "Clean Racy" {
+		t.Errorf("checked %v, and found %v in %v", checked, race, failed)
+	}
+}

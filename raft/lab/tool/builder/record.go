@@ -19,8 +19,8 @@ import (
 	"tabraft/raft/lab/tool/instrument"
 )
 
-// maxReplays is the maximum number of replays of a failed seed. One may not be enough, because Go's scheduler does not
-// always repeat a run.
+// maxReplays is the maximum number of replays of a failed seed. One may not be enough, because recording can change a
+// run, for example through the garbage collector.
 const maxReplays = 3
 
 // ReplayLimit is the maximum duration of a replay in real time. A replay is several times slower than its run.
@@ -147,9 +147,8 @@ func ReplayIn(program func() (string, error), mode suite.Mode) Replay {
 		}
 		ctx, cancel := context.WithTimeout(ctx, ReplayLimit)
 		defer cancel()
-		request := runner.Request{Test: test, Seed: seed, Count: 1, Mode: mode, Record: true, Until: until}
-		_, err = runRequest(ctx, path, request, suite.Case{Name: test}, func(result Result) { r = result })
-		return r, err
+		request := runner.Request{Test: test, Seed: seed, Mode: mode, Record: true, Until: until}
+		return runRequest(ctx, path, request, suite.Case{Name: test})
 	}
 }
 

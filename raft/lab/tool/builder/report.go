@@ -67,8 +67,9 @@ func (r *Report) Aim(ctx context.Context, program string) {
 			if err != nil {
 				test = suite.Cases()[0] // any Raft test runs the same aimed steps, except for the restarts
 			}
-			aimed[rule] = suite.Result{} // if the run below cannot be made, no harm is recorded
-			runProgram(ctx, program, false, task{test, x.Seed, 1, suite.Aimed}, func(y Result) { aimed[rule] = y.Result })
+			// If the run cannot be made, no harm is recorded.
+			y, _ := runProgram(ctx, program, false, task{test, x.Seed, suite.Aimed})
+			aimed[rule] = y.Result
 		}
 		x.Beyond.TakeHarm(aimed[rule])
 	}

@@ -1,11 +1,9 @@
 package builder
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"sync"
 
 	"tabraft/raft/lab/harness/course"
@@ -16,13 +14,9 @@ import (
 	"tabraft/raft/lab/tool/submission"
 )
 
-const (
-	// seedsPerProcess is the number of seeds of a test that one process runs.
-	seedsPerProcess = 10
-	// maxLoops is the number of consecutive runs with an endless loop after which Run gives up. Each takes at least
-	// suite.SpinLimit, and further runs would end the same way.
-	maxLoops = 2
-)
+// maxLoops is the number of consecutive runs with an endless loop after which Run gives up. Each takes at least
+// suite.SpinLimit, and further runs would end the same way.
+const maxLoops = 2
 
 // ErrLoops means that Run stopped after maxLoops consecutive runs with an endless loop.
 var ErrLoops = fmt.Errorf("%d runs in a row ended in a loop that never waits", maxLoops)
@@ -58,20 +52,19 @@ type Options struct {
 // A Result is the result of a run, with the output of the student's code.
 type Result struct {
 	suite.Result
-	// Output is the end of the process's output, which may include earlier runs in the same process. It is kept only
-	// for failures.
+	// Output is the end of the process's output. It is kept only for failures.
 	Output string `json:"output,omitempty"`
 	// Function is the name of the test function in a checkout. RealTime is set if that test ran in real time.
 	Function string `json:"function,omitempty"`
 	RealTime bool   `json:"realTime,omitempty"`
 }
 
-// A task is a test and the seeds with which one process runs it.
+// A task is one run. Each has a process of its own, so that it is the same run alone and among others. Earlier runs
+// would leave package variables, a fuller heap, and caches of gob whose filling draws random numbers.
 type task struct {
-	test  suite.Case
-	seed  uint64
-	count int
-	mode  suite.Mode
+	test suite.Case
+	seed uint64
+	mode suite.Mode
 }
 
 // Run runs the tests in Options.Parallel processes. If it stops early, the report has the results so far and the
@@ -117,9 +110,10 @@ func Run(ctx context.Context, program string, o Options) (*Report, error) {
 	for range o.Parallel {
 		wg.Go(func() {
 			for t := range queue {
-				checked := func(r Result) { done(o.RaceCheck.after(ctx, t.test, r)) }
-				if err := o.runTask(ctx, program, t, checked); err != nil {
+				if r, err := o.runTask(ctx, program, t); err != nil {
 					stop(err)
+				} else {
+					done(o.RaceCheck.after(ctx, t.test, r))
 				}
 			}
 		})
@@ -145,18 +139,15 @@ func Run(ctx context.Context, program string, o Options) (*Report, error) {
 	return report, nil
 }
 
-// tasks divides the runs of the given tests among processes.
+// tasks returns the runs of the given tests.
 func (o Options) tasks(cases []suite.Case) (all []task) {
-	size, mode := seedsPerProcess, suite.StopAtFinding
+	mode := suite.StopAtFinding
 	if o.Judge {
 		mode = suite.Complete
 	}
-	if o.Real || o.Once != nil { // goroutines that outlive Kill would slow down the next run
-		size = 1
-	}
-	for at := 0; at < o.Count; at += size {
+	for k := range o.Count {
 		for _, c := range cases {
-			all = append(all, task{c, o.Seed + uint64(at), min(size, o.Count-at), mode})
+			all = append(all, task{c, o.Seed + uint64(k), mode})
 		}
 	}
 	return all
@@ -198,36 +189,18 @@ func (o Options) locateLoop(f *suite.Failure) {
 	}
 }
 
-// runTask runs one test with several seeds. If the process crashes, a new one runs the remaining seeds.
-func (o Options) runTask(ctx context.Context, program string, t task, done func(Result)) error {
+// runTask makes a run, and the further ones that its verdict needs.
+func (o Options) runTask(ctx context.Context, program string, t task) (Result, error) {
 	if o.Once != nil {
-		r, err := o.Once(ctx, t.test, t.seed)
-		if err == nil {
-			done(r)
-		}
-		return err
+		return o.Once(ctx, t.test, t.seed)
 	}
-	var failed error
-	each := func(r Result) {
-		if o.Judge && failed == nil {
-			r, failed = Judge(r, func(mode suite.Mode) (again Result, err error) {
-				_, err = runProgram(ctx, program, o.Real, task{t.test, r.Seed, 1, mode}, func(r Result) { again = r })
-				return again, err
-			})
-		}
-		if failed == nil {
-			done(r)
-		}
+	r, err := runProgram(ctx, program, o.Real, t)
+	if err != nil || !o.Judge {
+		return r, err
 	}
-	for t.count > 0 {
-		ran, err := runProgram(ctx, program, o.Real, t, each)
-		if err = cmp.Or(err, failed); err != nil {
-			return err
-		}
-		t.seed += uint64(ran)
-		t.count -= ran
-	}
-	return nil
+	return Judge(r, func(mode suite.Mode) (Result, error) {
+		return runProgram(ctx, program, o.Real, task{t.test, t.seed, mode})
+	})
 }
 
 // Judge is like suite.Judge, for results that include the program's output.
@@ -243,48 +216,39 @@ func Judge(first Result, again func(suite.Mode) (Result, error)) (r Result, err 
 	return r, err
 }
 
-// staleBubble matches the crash of a program that reuses a channel, timer or WaitGroup from an earlier run. A student
-// may keep such a value in a package variable, for example for a logging goroutine, but Go forbids using it in another
-// synctest bubble. This is not the student's mistake, so the run is repeated in a new process.
-var staleBubble = regexp.MustCompile(`(?m)^fatal error: .*synctest`)
-
-// runProgram starts the program once and returns the number of runs that it made, at least one.
-func runProgram(ctx context.Context, program string, real bool, t task, done func(Result)) (ran int, err error) {
-	request := runner.Request{Test: t.test.ID(), Seed: t.seed, Count: t.count, Mode: t.mode, Real: real}
-	return runRequest(ctx, program, request, t.test, done)
+func runProgram(ctx context.Context, program string, real bool, t task) (Result, error) {
+	return runRequest(ctx, program, runner.Request{Test: t.test.ID(), Seed: t.seed, Mode: t.mode, Real: real}, t.test)
 }
 
-func runRequest(
-	ctx context.Context, program string, request runner.Request, test suite.Case, done func(Result),
-) (ran int, err error) {
+// runRequest starts the program for one run. A crash is a result, and not an error.
+func runRequest(ctx context.Context, program string, request runner.Request, test suite.Case) (Result, error) {
 	p := &Process{Path: program}
-	var finding *suite.Failure // the first finding of the current run
-	stuck := false
-	err = p.Run(ctx, request, func(kind string, value []byte) error {
-		var r Result
-		if err := json.Unmarshal(value, &r.Result); err != nil {
+	var r Result
+	var finding *suite.Failure // the run's first finding
+	err := p.Run(ctx, request, func(kind string, value []byte) error {
+		var event suite.Result
+		if err := json.Unmarshal(value, &event); err != nil {
 			return fmt.Errorf("cannot read a result of the test program: %w", err)
 		}
-		finding = r.Failure
 		if kind == runner.FindingEvent {
-			return nil
+			finding = event.Failure
+		} else {
+			r.Result = event
 		}
-		if r.Verdict != suite.Passed {
-			r.Output = p.Output()
-		}
-		ran, finding, stuck = ran+1, nil, r.Failure != nil && r.Failure.Running
-		done(r)
 		return nil
 	})
-	if err != nil || ran == request.Count || stuck || ran > 0 && staleBubble.MatchString(p.Stderr.String()) {
-		return ran, err
+	if err != nil || r.Verdict == suite.Passed {
+		return r, err
 	}
-	r := p.Crash(request.Test, request.Seed+uint64(ran), finding)
+	if r.Verdict != "" {
+		r.Output = p.Output()
+		return r, nil
+	}
+	r = p.Crash(request.Test, request.Seed, finding)
 	r.Title, r.Service, r.Peers = test.Title, test.Service, test.Servers
 	if r.Failure != nil && finding == nil && r.Service {
 		r.Failure.Finding = causes.Panicked(r.Failure.Message)
 		r.Failure.Diagnosis = r.Failure.Finding
 	}
-	done(r)
-	return ran + 1, nil
+	return r, nil
 }

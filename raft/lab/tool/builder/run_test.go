@@ -19,9 +19,6 @@ import (
 // variable's value is "fatal", "loops", or the verdict to report.
 const fakeProgramEnv = "TABRAFT_STAND_IN"
 
-// exitTextEnv names the environment variable with the text that the program prints before it exits.
-const exitTextEnv = "TABRAFT_STAND_IN_ENDS_BY"
-
 func TestMain(m *testing.M) {
 	how := os.Getenv(fakeProgramEnv)
 	if how == "" {
@@ -39,14 +36,7 @@ func TestMain(m *testing.M) {
 			Loop: &suite.Loop{Server: "1", Still: 5, Calls: []rules.Code{{File: "raft.go", Line: 3, Func: "(*Raft).killed"}, {File: "raft.go", Line: 7, Func: "(*Raft).ticker"}}}}
 	}
 	host.Emit(runner.ResultEvent, r)
-	switch {
-	case how == "loops":
-		os.Exit(0)
-	case os.Getenv(exitTextEnv) != "":
-		fmt.Fprintln(os.Stderr, os.Getenv(exitTextEnv))
-		os.Exit(2)
-	}
-	select {} // until the program is killed
+	os.Exit(0)
 }
 
 func runFakeProgram(t *testing.T, how string, o Options) *Report {
@@ -117,17 +107,6 @@ func TestFatalFailsItsTestOnly(t *testing.T) {
 			!strings.Contains(x.Output, "server 1 leads") {
 			t.Errorf("%+v", x)
 		}
-	}
-}
-
-// A package variable may keep a channel from an earlier run, which synctest forbids. The next run then starts in a new
-// process.
-func TestChannelOfAnEarlierRun(t *testing.T) {
-	t.Setenv(fakeProgramEnv, string(suite.Passed))
-	t.Setenv(exitTextEnv, "fatal error: send on synctest channel from outside bubble")
-	r, err := Run(t.Context(), os.Args[0], Options{Run: "InitialElection", Seed: 5, Count: 3, Parallel: 1})
-	if err != nil || len(r.Results) != 3 || !r.Passed() {
-		t.Errorf("%+v, %v", r, err)
 	}
 }
 
