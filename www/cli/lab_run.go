@@ -90,7 +90,8 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 			o.Seed, _ = strconv.ParseUint(link.Field("seed"), 10, 64)
 		}
 	}
-	if o.Seed == 0 {
+	pattern, isSeedGiven := o.Run, o.Seed != 0
+	if !isSeedGiven {
 		o.Seed = suite.RandomSeed()
 	}
 	temp, err := os.MkdirTemp("", "tabraft-lab-")
@@ -130,12 +131,16 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 	}
 	switch {
 	case o.asJSON:
+		o.fallback.addRaceBehindFailure(ctx, report)
 		report.UseCommonNames()
 		out := json.NewEncoder(stdout)
 		out.SetIndent("", " ")
 		err = out.Encode(report)
 	case o.Count == 1:
 		fmt.Fprintln(stdout, report.Summary())
+		if isSeedGiven && namesOneTest(pattern, report) && report.Passed() && !report.Found() {
+			fmt.Fprintln(stdout, onePassIsNoFix)
+		}
 	default:
 		fmt.Fprint(stdout, report.Table())
 	}
@@ -146,8 +151,22 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 	}
 	if report.Shown() != nil && !o.asJSON {
 		o.explain(ctx, report, dir, stdout)
+		o.fallback.printRaceBehindFailure(ctx, report, stdout)
 	}
 	return report.Passed() && !(o.strict && report.Found()), err
+}
+
+// onePassIsNoFix follows the pass of a command like that after "Again". The failure may have been in the page or in a
+// grader's feedback, so this program cannot know whether there was one.
+const onePassIsNoFix = "If this seed failed before, one pass does not show a fix, " +
+	"because an edit can change its run: add -count 100."
+
+// namesOneTest reports whether -run has asked for a single test that has run. The pattern in the command after "Again"
+// also matches the tests whose names begin with that test's.
+func namesOneTest(pattern string, report *builder.Report) bool {
+	return pattern != "" && slices.ContainsFunc(report.Results, func(r builder.Result) bool {
+		return r.Verdict == suite.Passed && (len(report.Results) == 1 || r.Test == strings.TrimPrefix(pattern, "Test"))
+	})
 }
 
 // replay returns a function that formats the command line for repeating a run. prefix precedes a test's name in the

@@ -8,14 +8,15 @@ import (
 	"fmt"
 	"io"
 
+	"tabraft/raft/lab/harness/race"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout"
 	"tabraft/raft/lab/tool/toolchain"
 )
 
-// A raceFallback checks for data races with the lab's detector, on a computer that cannot use Go's. Each run that
-// passes is repeated in a second program. Its methods do nothing on a nil receiver.
+// A raceFallback checks for data races with the lab's detector, on a computer that cannot use Go's. It repeats runs
+// in a second program: each one that passes, and some that fail. Its methods do nothing on a nil receiver.
 type raceFallback struct {
 	log    io.Writer
 	checks map[string]builder.RaceCheck // by test name; "" stands for all of the lab's own tests
@@ -84,5 +85,25 @@ func (f *raceFallback) check() builder.RaceCheck {
 			return check(ctx, test, seed)
 		}
 		return builder.Result{}, errors.New("its package could not be built")
+	}
+}
+
+// printRaceBehindFailure names a data race in the failed runs, if they have one. It comes after the failure's report,
+// which must not wait for it.
+func (f *raceFallback) printRaceBehindFailure(ctx context.Context, report *builder.Report, stdout io.Writer) {
+	if failed, found := f.check().BehindFailure(ctx, report); found != nil {
+		fmt.Fprintf(stdout, "\nYour code also has a data race, seen in %s with seed %d:\n  %s\n%s\n%s\n",
+			failed.Test, failed.Seed, found.Message, race.Definition, usualFix)
+	}
+}
+
+// usualFix has the words of the page's note, in www/src/lab/races.
+const usualFix = "Usually one of the two lines runs without the lock. Put rf.mu.Lock() and rf.mu.Unlock() around " +
+	"that line, or around the call of its function."
+
+// addRaceBehindFailure is like printRaceBehindFailure, for -json. The race is a warning of its run.
+func (f *raceFallback) addRaceBehindFailure(ctx context.Context, report *builder.Report) {
+	if failed, found := f.check().BehindFailure(ctx, report); found != nil {
+		failed.Warnings = append(failed.Warnings, "your code also has a "+found.Message)
 	}
 }

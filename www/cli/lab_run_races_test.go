@@ -42,6 +42,32 @@ func TestLabRunFindsDataRacesWithoutACCompiler(t *testing.T) {
 	}
 }
 
+func TestLabRunNamesARaceAfterAFailureAndOtherwiseSaysNothing(t *testing.T) {
+	tier.Lab(t)
+	withoutCCompiler(t)
+	const loop, lock = "\tfor !rf.killed() {\n", "\t\trf.mu.Lock()\n"
+	noLeader := func() sample.Files {
+		return sample.Checkout(t, "../..", "").Replace(t, "rf.becomeLeaderWith(*votes)", "")
+	}
+	dir := noLeader().Replace(t, loop+lock, loop+"\t\t_ = rf.electionDeadline.String()\n"+lock).Write(t)
+	for _, tests := range []string{"-builtin=false", "-builtin"} {
+		status, out, errs := lab(t, "run", "-race", tests, "-seed", "3", "-run", "Initial", dir)
+		report, note, _ := strings.Cut(out, "Your code also has a data race")
+		if status != exitFailed || !strings.Contains(report, "Again:") || strings.Contains(report, "data race") ||
+			!strings.Contains(note, "data race on rf.electionDeadline") || !strings.Contains(note, "rf.mu.Lock()") {
+			t.Errorf("with %s: %s%s", tests, out, errs)
+		}
+	}
+	_, out, _ := lab(t, "run", "-race", "-json", "-seed", "3", "-run", "Initial", dir)
+	if !strings.Contains(out, `"your code also has a data race on rf.electionDeadline`) {
+		t.Errorf("with -json: %s", out)
+	}
+	status, out, errs := lab(t, "run", "-race", "-seed", "3", "-run", "Initial", noLeader().Write(t))
+	if status != exitFailed || !strings.Contains(out, "Again:") || strings.Contains(out+errs, "data race") {
+		t.Errorf("without a race: %s%s", out, errs)
+	}
+}
+
 func TestWhatTheLabsDetectorCannotCheckKeepsItsVerdict(t *testing.T) {
 	tier.Lab(t)
 	withoutCCompiler(t)
