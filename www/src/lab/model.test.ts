@@ -678,6 +678,23 @@ test("results stay tied to the files that ran, even after a reload", async () =>
   );
 });
 
+test("one pass counts as no fix only if its seed has failed before", async () => {
+  let fails = true;
+  const { model } = setUp(() => (fails ? failed("rule") : { verdict: "passed" }));
+  const first = model.runs.all[0]!;
+  await model.runs.run(first, 7);
+  assert.ok(!first.passedOnlyFailedSeed);
+  fails = false;
+  model.files.write("election.go", "package raft\n");
+  await model.runs.run(first, 8);
+  assert.ok(!first.passedOnlyFailedSeed);
+  await model.runs.run(first, 7);
+  assert.ok(first.passedOnlyFailedSeed);
+  model.runs.seed = 7;
+  await model.runs.many([first]);
+  assert.ok(!first.passedOnlyFailedSeed);
+});
+
 test("stored results without the seeds of passed runs can be restored", async () => {
   const { model } = setUp(() => failed("vote-refused"));
   await model.runs.run(model.runs.find("First")!, 7);

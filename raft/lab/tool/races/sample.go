@@ -2,8 +2,8 @@ package races
 
 import "tabraft/raft/lab/harness/course"
 
-// RaftSample has the IDs of the tests that the page runs again with the detector when their part has passed. They
-// are short, and have many kinds of concurrent events: elections, commands, conflicting logs, restarts and snapshots.
+// RaftSample has the IDs of the tests that the page runs again with the detector when their part has run. They are
+// short, and have many kinds of concurrent events: elections, commands, conflicting logs, restarts and snapshots.
 var RaftSample = []string{
 	"InitialElection2A", "ReElection2A", "ManyElections2A",
 	"FailAgree2B", "ConcurrentStarts2B", "Rejoin2B",

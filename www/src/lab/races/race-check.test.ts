@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { test, type TestContext } from "node:test";
 
 import { servePlan } from "../../ui/disclosure";
 import { Model } from "../model";
 import type { Race, RunRequest } from "../protocol";
+import { debuggersTurn } from "./race-check";
 
 const plain = "package raft\n";
 const lab = {
@@ -27,8 +28,26 @@ const raceOn = (variable: string): Race => ({
 /** Waits until all promises that can settle have done so. */
 const settle = () => new Promise((resolve) => setImmediate(resolve));
 
+/** Stops the clock, and returns a function that lets the check's wait for the debugger pass. */
+function stopClock(t: TestContext): () => Promise<unknown> {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  return () => {
+    t.mock.timers.tick(debuggersTurn);
+    return settle();
+  };
+}
+
+interface End {
+  verdict?: string;
+  /** The kind of a failure. */
+  kind?: string;
+  races?: Race[];
+  /** The run ends only then. */
+  after?: Promise<void>;
+}
+
 /** Returns a model with a fake compiler and sandbox. `end` says how each run ends. */
-function setUp(end: (request: RunRequest) => { verdict?: string; races?: Race[] } = () => ({}), text = plain) {
+function setUp(end: (request: RunRequest) => End = () => ({}), text = plain) {
   const extraRuns: string[] = [];
   const aside = { compiles: true, waits: false, signals: [] as AbortSignal[] };
   const compiled = { problems: [], took: 0, program: new ArrayBuffer(1) };
@@ -56,11 +75,12 @@ function setUp(end: (request: RunRequest) => { verdict?: string; races?: Race[] 
         withProgram: async (_, _own, start) => start(),
         start: (order, onMessage) => {
           const request = order as RunRequest,
-            { verdict = "passed", races } = end(request);
+            { verdict = "passed", kind = "no leader", races, after } = end(request),
+            failure = verdict === "failed" ? { kind, message: kind, at: 1 } : undefined;
           if (request.races) extraRuns.push(request.test!);
-          queueMicrotask(() => {
+          void Promise.resolve(after).then(() => {
             if (races) onMessage({ kind: "told", what: "races", json: JSON.stringify(races) });
-            onMessage({ kind: "told", what: "result", json: JSON.stringify({ verdict, line: "", text: "" }) });
+            onMessage({ kind: "told", what: "result", json: JSON.stringify({ verdict, failure, line: "", text: "" }) });
             onMessage({ kind: "exit", code: 0 });
           });
           return () => undefined;
@@ -87,10 +107,90 @@ test("the sample of a part that has passed runs again, once", async () => {
   assert.equal(model.runs.find("First")!.runs, 1);
 });
 
-test("a part with a failure is not checked", async () => {
-  const { extraRuns, runPart } = setUp(({ test }) => (test === "Second2A" ? { verdict: "failed" } : {}));
+test("a failed run is checked with its seed, and without a race nothing is said", async (t) => {
+  const wait = stopClock(t);
+  const seeds: string[] = [];
+  const { model, extraRuns, runPart } = setUp(({ test, seed, races }) => {
+    if (races) seeds.push(seed!);
+    return test === "Second2A" ? { verdict: "failed" } : {};
+  });
+  model.runs.seed = 7;
+  const said = new Set<string>();
+  model.races.changed.on(() => {
+    const { looking, checked, unchecked } = model.races.summary;
+    said.add([looking, checked.length, unchecked.size].join());
+  });
   await runPart();
-  assert.deepEqual(extraRuns, []);
+  await wait();
+  assert.deepEqual(extraRuns, ["Second2A", "First2A", "Third2A"]);
+  assert.deepEqual(seeds, ["7", "3000001", "3000001"]);
+  assert.deepEqual([...said], ["false,0,0"]);
+});
+
+test("the race of a test that fails alone is shown beside its failure", async (t) => {
+  const wait = stopClock(t);
+  const { model } = setUp(({ races }) => ({ verdict: "failed", ...(races && { races: [raceOn("a")] }) }));
+  await model.runs.run(model.runs.find("Second")!);
+  await settle();
+  await wait();
+  assert.deepEqual(model.races.summary.races, [raceOn("a")]);
+  assert.ok(model.races.summary.besideFailure);
+});
+
+test("a run that has reached a limit is not checked, nor is its part", async (t) => {
+  const wait = stopClock(t);
+  for (const kind of ["endless loop", "too much work", "it took too long"]) {
+    const { extraRuns, runPart } = setUp(({ test }) => (test === "Second2A" ? { verdict: "failed", kind } : {}));
+    await runPart();
+    await wait();
+    assert.deepEqual(extraRuns, [], kind);
+  }
+});
+
+test("the debugger comes first, and the check resumes after it", async (t) => {
+  const wait = stopClock(t);
+  let endReplay = () => {};
+  const { model, aside, extraRuns, runPart } = setUp(({ record }) => ({
+    verdict: "failed",
+    ...(record && { after: new Promise<void>((resolve) => (endReplay = resolve)) }),
+  }));
+  const debug = (name: string) => void model.runs.investigation(model.runs.find(name)!).record();
+  const letReplayEnd = async () => {
+    endReplay();
+    await settle();
+    await wait();
+  };
+  aside.waits = true;
+  await runPart();
+  assert.ok(!model.races.running);
+  debug("First");
+  await wait();
+  await wait();
+  assert.equal(aside.signals.length, 0);
+  await letReplayEnd();
+  assert.ok(model.races.running);
+
+  debug("Second");
+  assert.ok(aside.signals[0]!.aborted);
+  aside.waits = false;
+  await wait();
+  assert.equal(extraRuns.length, 0);
+  await letReplayEnd();
+  assert.ok(extraRuns.includes("First2A"));
+});
+
+test("a race stays in sight in the next part, even if that runs before the check has ended", async () => {
+  const { model, aside, runPart } = setUp(({ races, test }) =>
+    races && test === "First2A" ? { races: [raceOn("a")] } : {},
+  );
+  aside.waits = true;
+  await runPart();
+  model.runs.choose("B");
+  aside.waits = false;
+  await runPart();
+  assert.deepEqual(model.races.summary.races, [raceOn("a")]);
+  assert.deepEqual(model.races.summary.checked, ["Fourth"]);
+  assert.ok(!model.races.summary.besideFailure);
 });
 
 test("checking a gap does not start the check", async () => {

@@ -1,4 +1,4 @@
-// The note about data races, above the results. It concerns the parts that have passed, while others may fail.
+// The note about data races, above the results. A race stays there, whichever part is chosen.
 
 import { button, h, renew, set } from "../../ui/dom";
 import { formatList } from "../../ui/labels";
@@ -14,12 +14,12 @@ export function raceNote({ races, runs, files, debug }: Model): HTMLElement {
   // The element is never hidden, because screen readers announce changes only in a region that already exists.
   const element = h("div", { class: "races", role: "status" });
   const draw = () => {
-    const { summary, running } = races,
+    const { summary } = races,
       hasRaces = summary.races.length > 0 && !debug.active;
     set(element, "data-found", hasRaces);
     if (hasRaces) renew(element, ...describeRaces(summary, files));
     else if (debug.active) renew(element, ...(summary.races.length > 0 ? [h("p", {}, behindDebugger)] : []));
-    else if (running) renew(element, h("p", {}, "Looking for data races…"));
+    else if (summary.looking) renew(element, h("p", {}, "Looking for data races…"));
     else renew(element, ...describeCheck(summary));
   };
   for (const emitter of [races.changed, runs.changed, debug.changed]) emitter.on(draw);
@@ -28,13 +28,20 @@ export function raceNote({ races, runs, files, debug }: Model): HTMLElement {
 
 const code = (text: string) => h("code", { translate: "no" }, text);
 
-function describeRaces({ races, outdated }: RaceSummary, files: Files): HTMLElement[] {
+function describeRaces({ races, outdated, besideFailure }: RaceSummary, files: Files): HTMLElement[] {
   const advice = outdated
-    ? "This was before your last change. Run the part again to see whether the race is gone."
-    : "Usually one of the two lines runs without the lock. Check the functions that call them too. " +
-      "If a line sends an RPC, give each goroutine its own arguments and reply.";
+    ? ["This was before your last change. Run the part again to see whether the race is gone."]
+    : [
+        "Usually one of the two lines runs without the lock. Put ",
+        code("rf.mu.Lock()"),
+        " and ",
+        code("rf.mu.Unlock()"),
+        " around that line, or around the call of its function. ",
+        "If a line sends an RPC, give each goroutine its own arguments and reply.",
+      ];
+  const has = besideFailure ? "also has" : "has";
   return [
-    h("h2", {}, `Your code has ${races.length === 1 ? "a data race" : "data races"}`),
+    h("h2", {}, `Your code ${has} ${races.length === 1 ? "a data race" : "data races"}`),
     h("ul", {}, ...races.map((race) => h("li", {}, ...describeRace(race, files)))),
     h(
       "p",
@@ -44,7 +51,7 @@ function describeRaces({ races, outdated }: RaceSummary, files: Files): HTMLElem
       code("go test -race"),
       " can fail on it.",
     ),
-    ...(outdated || races[0]?.write ? [h("p", {}, advice)] : []),
+    ...(outdated || races[0]?.write ? [h("p", {}, ...advice)] : []),
   ];
 }
 

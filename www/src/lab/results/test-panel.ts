@@ -21,6 +21,8 @@ import { failureVerdict, isAboutLock, resultsOf, whatIfVerdict, type Result, typ
 
 /** A stack with at most this many lines starts unfolded. */
 const shortStack = 5;
+const onePassIsNoFix =
+  "An edit can change the run of a seed, so one pass does not show a fix: repeat the test under “Many seeds”.";
 
 export class TestPanel extends HTMLElement {
   #model!: Model;
@@ -40,7 +42,10 @@ export class TestPanel extends HTMLElement {
   #time = h("span", { class: "time" });
   #nextFailure = button("", () => this.#showNextFailure(), { class: "quiet" });
   #rerunSeed = h("span");
-  #rerun = button("Run again", () => this.#runAgain(), { class: "again", title: "The same seed gives the same run" });
+  #rerun = button("Run again", () => this.#runAgain(), {
+    class: "again",
+    title: "The same code and seed give the same run",
+  });
   #link = button("Copy link", () => this.#copyLink(), {
     title: "A link that opens your code at this run",
   });
@@ -228,14 +233,14 @@ export class TestPanel extends HTMLElement {
   }
 
   #verdict(outcome: Outcome | undefined, debugging: boolean): Verdict {
-    const { test, service, runs, outdated } = this.#test;
+    const { test, service, runs, outdated, passedOnlyFailedSeed } = this.#test;
     if (!outcome)
       return debugging ? ["Reproducing the run…", this.#model.builds.status] : [`This test checks: ${test.title}.`, ""];
     if (isClean(outcome)) {
-      const seed = runs > 1 ? ` with seed ${outcome.seed}` : "";
-      return outdated
-        ? ["This test passed before your last change.", ""]
-        : [`Your ${service ? "service" : "Raft"} passes this test${seed}.`, outcome.line];
+      if (outdated) return ["This test passed before your last change.", ""];
+      const seed = runs > 1 || passedOnlyFailedSeed ? ` with seed ${outcome.seed}` : "";
+      const headline = `Your ${service ? "service" : "Raft"} passes this test${seed}.`;
+      return [headline, passedOnlyFailedSeed ? onePassIsNoFix : outcome.line];
     }
     return hasProblem(outcome) ? failureVerdict(outcome) : ["Skipped.", outcome.line];
   }

@@ -204,7 +204,7 @@ export class TestRunner extends HTMLElement {
         "p",
         {},
         `A run is stopped if it hangs for ${silenceLimit / 1000} s or takes more than ${runLimit / 1000} s. `,
-        "When a part has passed, a few of its tests run again to look for data races.",
+        "After a part or a failure, a few tests run again to look for data races.",
       ),
     );
   }

@@ -42,6 +42,8 @@ export class Investigation {
   /** True while the run is being repeated for its output. */
   loadsOutput = false;
   readonly changed = new Emitter();
+  /** Emitted when one of the extra runs begins. */
+  readonly started = new Emitter();
   #outputRun: AbortController | undefined;
   #originalRun: Outcome | undefined;
   #search: AbortController | undefined;
@@ -80,6 +82,17 @@ export class Investigation {
     return this.#recording !== undefined;
   }
 
+  /** True while the student waits for an extra run, or while a search runs. */
+  get busy(): boolean {
+    const asksWhatIf = this.whatIf !== undefined && !this.whatIf.outcome;
+    return this.recording || this.loadsOutput || this.#search !== undefined || asksWhatIf || this.test.searching;
+  }
+
+  #start(): AbortController {
+    this.started.emit();
+    return new AbortController();
+  }
+
   /**
    * Replays the current run once, to record the student's variables. If the replay is stopped, the next call restarts
    * it.
@@ -87,7 +100,7 @@ export class Investigation {
   async record(): Promise<void> {
     const { outcome, variant } = this.current ?? {};
     if (!outcome || outcome.located || outcome.loops || this.#recording || this.test.filesChanged) return;
-    const { signal } = (this.#recording = new AbortController());
+    const { signal } = (this.#recording = this.#start());
     this.changed.emit();
     const changes = this.showsShorter ? variant!.changes : undefined;
     const recorded = await this.builds
@@ -106,7 +119,7 @@ export class Investigation {
     if (isComplete || shown.seed === 0 || filesChanged || this.recording || this.loadsOutput) return;
     this.loadsOutput = true;
     this.changed.emit();
-    const { signal } = (this.#outputRun = new AbortController());
+    const { signal } = (this.#outputRun = this.#start());
     const more = await (await this.builds.program())?.output(shown, signal).catch(() => undefined);
     // A recording that has finished meanwhile has the output that belongs to its explanation.
     if (!signal.aborted && !shown.hasLongOutput) Object.assign(shown, more, { hasLongOutput: true });
@@ -134,7 +147,7 @@ export class Investigation {
   async tryTiming(message: number | undefined): Promise<void> {
     const { shown, filesChanged } = this.test;
     if (this.timingMatters !== undefined || this.#search || filesChanged || !shown?.story) return;
-    const { signal } = (this.#search = new AbortController());
+    const { signal } = (this.#search = this.#start());
     const program = await this.builds.program();
     const passes = async (change: Change) =>
       isClean(await program?.run(shown.test, shown.seed, signal, [change]).catch(() => undefined));
@@ -151,7 +164,7 @@ export class Investigation {
     const { shown, filesChanged } = this.test;
     if (this.searched || this.#search || filesChanged || !shown || !hasProblem(shown)) return;
     if (!shown.story || shown.story.end < shortEnough) return;
-    const { signal } = (this.#search = new AbortController());
+    const { signal } = (this.#search = this.#start());
     const program = await this.builds.program();
     const found = program && (await this.#shortest(program, shown, signal).catch(() => undefined));
     if (signal.aborted) return;
@@ -224,7 +237,7 @@ export class Investigation {
   /** Resolves to undefined if the run is stopped or the files do not compile. */
   async #run({ test, seed, changes }: Variant): Promise<Outcome | undefined> {
     this.#replay.abort();
-    const { signal } = (this.#replay = new AbortController());
+    const { signal } = (this.#replay = this.#start());
     return (await this.builds.program())?.run(test, seed, signal, changes).catch(() => undefined);
   }
 }

@@ -155,6 +155,13 @@ export function hasProblem(run: Pick<Outcome, "verdict" | "beyond"> | undefined)
   return run?.verdict === "failed" || run?.beyond === true;
 }
 
+/** Reports whether a run has failed at a limit of time, work or memory. A Worker that was stopped leaves no failure. */
+export function reachedLimit({ verdict, loops, original }: Outcome): boolean {
+  if (verdict !== "failed") return false;
+  if (loops || !original) return true;
+  return ["too much work", "it took too long"].includes(original.kind) || original.message.includes("out of memory");
+}
+
 /** Reports whether a run has passed without a finding. */
 export function isClean(run: Outcome | undefined): boolean {
   return run?.verdict === "passed" && !run.beyond;

@@ -54,8 +54,10 @@ export class Runs {
   readonly changed = new Emitter();
   /** Emitted when the student has pressed Run. */
   readonly started = new Emitter();
-  /** Emitted when a run has ended. */
-  readonly ended = new Emitter();
+  /** Emitted with its test when a run has ended. */
+  readonly ended = new Emitter<TestRuns>();
+  /** Emitted when the debugger begins an extra run. */
+  readonly investigates = new Emitter();
   /** Emitted with the first failed test, once each test of a batch has run once. */
   readonly failed = new Emitter<TestRuns>();
   /** Reports whether the selected test stays in view when a file of another folder is opened. */
@@ -168,8 +170,18 @@ export class Runs {
 
   /** Returns the debugger's extra runs for a test. */
   investigation(test: TestRuns): Investigation {
-    if (!this.#investigations.has(test)) this.#investigations.set(test, new Investigation(test, this.#builds));
-    return this.#investigations.get(test)!;
+    let investigation = this.#investigations.get(test);
+    if (!investigation) {
+      investigation = new Investigation(test, this.#builds);
+      investigation.started.on(() => this.investigates.emit());
+      this.#investigations.set(test, investigation);
+    }
+    return investigation;
+  }
+
+  /** True while the debugger makes an extra run. */
+  get investigating(): boolean {
+    return [...this.#investigations.values()].some(({ busy }) => busy);
   }
 
   /** Returns the test with a name, such as "InitialElection" or, as in `go test`,
@@ -411,7 +423,7 @@ export class Runs {
           runs.end(outcome, program, count);
           resolve(outcome);
           this.done++;
-          this.ended.emit();
+          this.ended.emit(runs);
           if (this.looped) this.stop();
         }
       });

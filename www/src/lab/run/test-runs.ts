@@ -61,6 +61,8 @@ export class TestRuns {
   #running = 0;
   /** The text of the source files at the time of the latest run. */
   #text = "";
+  /** The seeds that have failed with any version of the code. */
+  #failedSeeds = new Set<number>();
   /** How often the student has asked for a hint, and about which kind of failure. */
   #hinted = { count: 0, about: "" };
 
@@ -101,6 +103,11 @@ export class TestRuns {
   /** True if every run passed the course's test, but the lab's checks found a problem in some. */
   get onlyFindings(): boolean {
     return this.state === "failed" && this.ended.every(({ passed, course }) => passed || course === "passed");
+  }
+  /** True if the only run has passed with a seed that failed earlier. That is no proof of a fix. */
+  get passedOnlyFailedSeed(): boolean {
+    const seed = this.shown?.seed; // 0 if the teacher withholds it
+    return this.runs === 1 && this.state === "passed" && seed !== 0 && this.#failedSeeds.has(seed!);
   }
   /** The kind of the displayed failure, or the rule that it broke. */
   get broken(): string | undefined {
@@ -159,6 +166,7 @@ export class TestRuns {
   /** Restores stored results. */
   restore({ shown, passed, failing, earlier, ended, trials }: StoredResult): void {
     this.trials = new Set(trials);
+    this.#failedSeeds = new Set(failing);
     const passes = Array.from({ length: passed }, () => ({ seed: 0, passed: true })); // their seeds are not known
     this.ended = ended ?? [...failing.map((seed) => ({ seed, passed: false })), ...passes];
     // Earlier versions stored a pass with a finding as "failed".
@@ -200,6 +208,7 @@ export class TestRuns {
     this.#running--;
     this.#text = this.#textOf(program);
     if (outcome) {
+      if (hasProblem(outcome)) this.#failedSeeds.add(outcome.seed);
       if (count) {
         const { seed, beyond } = outcome;
         this.ended.push({ seed, passed: !hasProblem(outcome), ...(beyond && { course: "passed" }) });
