@@ -62,6 +62,23 @@ func findAndFixARace(t *testing.T, tb anyTab, p *pageAPI, whileShown func()) {
 	wantRaceNote(t, tb, "No data race was seen in one more run of InitialElection, ReElection")
 }
 
+// A student debugs a failure, learns of a race too, fixes both, and repeats the seed.
+func findARaceBesideAFailure(t *testing.T, tb *tab) {
+	const test = "#test-InitialElection2A"
+	tb.writeRaft("election.go", "rf.becomeLeaderWith(*votes)", "go func() { _ = rf.currentTerm }()")
+	tb.labPress("section.controls", "Run part A")
+	waitText(t, tb, raceNote, "Your code also has a data race. Press", labBuildTimeout)
+	waitText(t, tb, test+" h4", "Your variables", labBuildTimeout)
+	tb.clickText("lab-test button", "← All tests")
+	waitText(t, tb, raceNote+" h2", "Your code also has a data race", loadTimeout)
+	wantRaceNote(t, tb, "Data race on rf.currentTerm")
+	wantReadable(t, tb, "a data race beside a failure")
+
+	tb.writeRaft("", "", "")
+	tb.labPress(test, "Run again with seed")
+	waitText(t, tb, test+" .verdict", "one pass does not show a fix", labBuildTimeout)
+}
+
 func TestPageFindsDataRaces(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -73,7 +90,11 @@ func TestPageFindsDataRaces(t *testing.T) {
 		wantReadable(t, tb, "a data race beside the debugger")
 		tb.clickText("lab-test button", "← All tests")
 		wantRaceNote(t, tb, "Data race on rf.")
+		tb.labPress("lab-tests", "Next: part B")
+		waitText(t, tb, "section.controls", "Run part B", loadTimeout)
+		wantRaceNote(t, tb, "Put rf.mu.Lock() and rf.mu.Unlock() around")
 	})
+	findARaceBesideAFailure(t, tb)
 
 	tb.writeRaft("log.go", "package textbook\n", "package textbook\n\nimport \"unsafe\"\n\nvar _ unsafe.Pointer\n")
 	tb.runPart("A")

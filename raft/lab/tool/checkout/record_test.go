@@ -68,7 +68,13 @@ func assert(holds bool) {
 
 var drops = in("Drops")
 
-func linger() { time.Sleep(2 * time.Second) }
+// linger lets the other follower time out first, whose stall the slow call explains.
+func (rf *Raft) linger() {
+	rf.mu.Lock()
+	rf.electionDeadline = time.Now().Add(time.Minute)
+	rf.mu.Unlock()
+	time.Sleep(2 * time.Second)
+}
 
 func (rf *Raft) callAndWait(term int) {
 	args := &AppendEntriesArgs{Term: term, LeaderId: rf.me, LeaderCommit: -1}
@@ -100,7 +106,7 @@ func buggyCourse(t *testing.T) sample.Files {
 		"c.chosen[m.CommandIndex], c", `if in("Skips") && m.CommandIndex > c.applied[i]+1 { log.Fatal("odd") }
 			c.chosen[m.CommandIndex], c`,
 		"time.Sleep(heartbeatInterval)", `time.Sleep(heartbeatInterval); if in("Waits") { rf.callAndWait(term) }`,
-		"reply *AppendEntriesReply) {", "reply *AppendEntriesReply) { if args.LeaderCommit < 0 { linger() }",
+		"reply *AppendEntriesReply) {", "reply *AppendEntriesReply) { if args.LeaderCommit < 0 { rf.linger() }",
 		"rf.role = Candidate", `if !in("Draft") { rf.role = Candidate }`,
 		"rf.commitIndex = commit", `if !in("Ignores") && !in("Draft") { rf.commitIndex = commit }`,
 		appends, `if drops { return }; `+appends,
@@ -173,12 +179,7 @@ func TestRecordingNamesTheLinesAtFault(t *testing.T) {
 	want(t, run("Drops"), suite.Failed, "log stayed [t0]", "in (*Raft).merge")
 	want(t, run("Draft"), suite.Failed, "did not act as leader", "role stayed Follower", "in (*Raft).startElection")
 	want(t, run("Skips"), suite.Failed, "changed lastApplied from 0 to 1")
-	r = run("Waits")
-	want(t, r, suite.Failed, "in (*Raft).heartbeats")
-	// Both followers time out within 2 ms. If the one that got the slow call is first, the report begins after that call.
-	if !strings.Contains(r.Text(""), "sent server 0 no AppendEntries") {
-		want(t, r, suite.Failed, "in callAndWait")
-	}
+	want(t, run("Waits"), suite.Failed, "in (*Raft).heartbeats", "in callAndWait")
 	text := run(restart).Text("")
 	if _, after, _ := strings.Cut(text, "persister.Save("); !strings.Contains(after, "no Save followed in that step") {
 		t.Errorf("the save does not precede the write that it lacks:\n%s", text)
