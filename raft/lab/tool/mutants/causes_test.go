@@ -19,7 +19,7 @@ func (m Mutant) failures(t *testing.T, recorded map[string]string, kind rules.Ki
 	t.Helper()
 	const maxSeeds, enough = 60, 2
 	replay := builder.ReplayIn(func() (string, error) { return recorded[m.Name], nil }, suite.Complete)
-	for seed := uint64(1); seed <= maxSeeds && len(all) < enough; seed++ {
+	for seed := m.firstSeed(); seed < m.firstSeed()+maxSeeds && len(all) < enough; seed++ {
 		r, err := replay(t.Context(), m.Test, seed, 0)
 		must.Succeed(t, err)
 		if r.Failure != nil && r.Failure.Kind == kind {
@@ -231,8 +231,9 @@ func TestGoroutinesThatOvertakeEachOtherAreShownWhereTheyStart(t *testing.T) {
 	tier.Lab(t)
 	const sends = "select {\n\t\t\tcase rf.applyCh <- msg:\n\t\t\tcase <-rf.stop:\n\t\t\t}"
 	applies := func(name, instead, helper string) Mutant {
-		return Mutant{Name: name, Test: "ConcurrentStarts2B", WantText: "several goroutines that send on applyCh",
-			Patches: []Patch{{"apply.go", sends, instead}, {"apply.go", "// nextToApply waits", helper + "\n//"}}}
+		return Mutant{Name: "applied-by-several-goroutines-" + name, Test: "ConcurrentStarts2B",
+			WantText: "several goroutines that send on applyCh",
+			Patches:  []Patch{{"apply.go", sends, instead}, {"apply.go", "// nextToApply waits", helper + "\n//"}}}
 	}
 	all := []Mutant{
 		applies("method", "go rf.deliver(msg)", "func (rf *Raft) deliver(msg ApplyMsg) { rf.applyCh <- msg }"),

@@ -152,7 +152,7 @@ func (m Mutant) firstPlace(t *testing.T, recorded map[string]string) (function, 
 	const maxSeeds = 5
 	replay := builder.ReplayIn(func() (string, error) { return recorded[m.Name], nil }, suite.StopAtFinding)
 	for seed := range uint64(maxSeeds) {
-		r, err := replay(t.Context(), m.Test, seed+1, 0)
+		r, err := replay(t.Context(), m.Test, m.firstSeed()+seed, 0)
 		must.Succeed(t, err)
 		if r.Failure == nil {
 			continue

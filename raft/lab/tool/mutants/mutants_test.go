@@ -56,8 +56,24 @@ func buildMutants(t *testing.T, mutants []Mutant) map[string]string {
 // run runs a program's tests that match the pattern in, each with the given number of seeds.
 func run(t *testing.T, program, in string, seeds int) []builder.Result {
 	t.Helper()
+	return runFrom(t, program, in, 1, seeds)
+}
+
+// needDelays lists the mutants that low seeds miss, because those run goroutines in the order of their start.
+var needDelays = []string{"applied-by-several-goroutines"}
+
+// firstSeed returns the seed with which the search for a mutant's failure begins, in any of its styles.
+func (m Mutant) firstSeed() uint64 {
+	if slices.ContainsFunc(needDelays, func(name string) bool { return strings.HasPrefix(m.Name, name) }) {
+		return suite.FirstDelayed
+	}
+	return 1
+}
+
+func runFrom(t *testing.T, program, in string, first uint64, seeds int) []builder.Result {
+	t.Helper()
 	// Mutants that hang wait in real time, so run more programs than there are cores.
-	report, err := builder.Run(t.Context(), program, builder.Options{Run: in, Seed: 1, Count: seeds,
+	report, err := builder.Run(t.Context(), program, builder.Options{Run: in, Seed: first, Count: seeds,
 		Parallel: 2 * runtime.NumCPU()})
 	must.Succeed(t, err)
 	return report.Results
@@ -187,7 +203,7 @@ func TestAll(t *testing.T) {
 		if *seedsFlag > 0 {
 			seeds = min(seeds, *seedsFlag)
 		}
-		r := m.row(m.judge(run(t, programs[m.Name], only(m.Test), seeds)))
+		r := m.row(m.judge(runFrom(t, programs[m.Name], only(m.Test), m.firstSeed(), seeds)))
 		t.Log(r.line(), r.whyNotOpened)
 		if r.caught == 0 {
 			t.Errorf("%s is not caught by %s with %d seeds", m.Name, m.Test, seeds)
@@ -243,7 +259,7 @@ func TestSome(t *testing.T) {
 			in = only(m.Test)
 		}
 		byTest := map[string][]builder.Result{}
-		for _, r := range run(t, programs[m.Name], in, cmp.Or(*seedsFlag, 5)) {
+		for _, r := range runFrom(t, programs[m.Name], in, m.firstSeed(), cmp.Or(*seedsFlag, 5)) {
 			byTest[r.Test] = append(byTest[r.Test], r)
 		}
 		for test, results := range byTest {

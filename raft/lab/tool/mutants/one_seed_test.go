@@ -44,7 +44,7 @@ func TestOneSeed(t *testing.T) {
 		if m.Seeds > 0 {
 			tests = only(m.Test) // each failure takes seconds of real time
 		}
-		results := run(t, programs[m.Name], tests, 1)
+		results := runFrom(t, programs[m.Name], tests, m.firstSeed(), 1)
 		if !isDetected(results) {
 			results = append(results, run(t, programs[m.Name], "Figure8|Unreliable|Crash", 1)...)
 		}
