@@ -33,6 +33,14 @@ var views = []view{
 	{"hall", 1920, 1080, "light", true},
 }
 
+// windows are further sizes, in which only the edges of the page and of its menus are checked.
+var windows = []view{
+	{"half a laptop", 683, 768, "light", false},
+	{"half a monitor", 960, 1000, "light", false},
+	{"tablet", 1024, 768, "light", false},
+	{"laptop with toolbars", 1366, 657, "light", false},
+}
+
 // resizableTab is a tab of any browser whose viewport can be resized.
 type resizableTab interface {
 	anyTab
@@ -49,6 +57,10 @@ func wantReadable(t *testing.T, tb resizableTab, state string) {
 		wantInside(t, tb, state+" "+v.name, v)
 	}
 	tb.eval(`document.documentElement.toggleAttribute("data-hall", false)`, nil)
+	for _, v := range windows {
+		tb.view(v.width, v.height, v.scheme)
+		wantEdgesInside(t, tb, state+" "+v.name, v)
+	}
 	tb.view(windowWidth, windowHeight, "light")
 }
 
@@ -179,9 +191,13 @@ const advancedProgress = `(() => {
 	localStorage.setItem("tabraft.bugs", JSON.stringify(upTo(9)));
 })()`
 
-// wantInside fails the test if an element overflows the page, or is hard to read or to click. If TABRAFT_LOOK is set,
-// it saves a screenshot.
-func wantInside(t *testing.T, tb resizableTab, what string, v view) {
+// menus.js reports the menus that stick out of the window.
+//
+//go:embed menus.js
+var menus string
+
+// wantEdgesInside fails the test if an element or an open menu overflows the page.
+func wantEdgesInside(t *testing.T, tb resizableTab, what string, v view) {
 	t.Helper()
 	var over struct {
 		Width int64    `json:"width"`
@@ -198,6 +214,18 @@ func wantInside(t *testing.T, tb resizableTab, what string, v view) {
 	if over.Width > v.width {
 		t.Errorf("%s: the page is %d wide, sticking out: %v", what, over.Width, over.Out)
 	}
+	var outside []string
+	tb.eval(fmt.Sprintf("(%s)()", menus), &outside)
+	for _, menu := range outside {
+		t.Errorf("%s: %s", what, menu)
+	}
+}
+
+// wantInside fails the test if an element overflows the page, or is hard to read or to click. If TABRAFT_LOOK is set,
+// it saves a screenshot.
+func wantInside(t *testing.T, tb resizableTab, what string, v view) {
+	t.Helper()
+	wantEdgesInside(t, tb, what, v)
 	smallest, target := smallestText, smallerTarget
 	if v.width < 900 {
 		target = phoneTarget
