@@ -21,8 +21,8 @@ import { hover, showHover, signatureHelp } from "./tooltips";
 /** The description of the editor for screen readers. */
 const label = "Go code. Tab indents; press Escape and then Tab to leave.";
 
-/** On a phone the editor is read-only, because the on-screen keyboard would leave no room for the code. */
-const onPhone = matchMedia("(pointer: coarse) and (max-width: 760px)");
+/** On an upright phone the editor is read-only, because the on-screen keyboard would leave no room for the code. */
+const onPhone = matchMedia("(pointer: coarse) and (max-width: 500px)");
 
 /**
  * The time limit, in milliseconds, for diffing two texts. Beyond this limit the diff is coarser, which can move
@@ -45,6 +45,8 @@ export class CodeEditor extends HTMLElement implements Commands {
   readonly failed = new Emitter<string>();
   /** Emitted for each edit of the open file. */
   readonly typed = new Emitter();
+  /** Emitted when `readOnly` may have changed. */
+  readonly readOnlyChanged = new Emitter();
   language!: Language;
   /** Returns a further extension for the file with the given name. */
   extensionFor: (name: string) => cm.Extension = () => [];
@@ -68,20 +70,37 @@ export class CodeEditor extends HTMLElement implements Commands {
     this.#search = new SearchPanel(files, () => this.focus());
     this.#parts = parts;
     const box = h("div", { class: "code" });
-    this.append(this.#search.element, this.#tabs, box);
+    const note = h(
+      "p",
+      { class: "too-narrow", hidden: !onPhone.matches },
+      "The code is read-only on a screen this narrow. To edit it, use a tablet or a laptop.",
+    );
+    this.append(note, this.#search.element, this.#tabs, box);
     const root = box.attachShadow({ mode: "open" });
     this.#view = new cm.EditorView({ parent: root, root });
     root.addEventListener("beforeinput", (event) => this.#insertLines(event as InputEvent), { capture: true });
     files.replaced.on(() => {
-      this.#states = new Map(files.loaded.map((file) => [file.name, { state: this.#state(file), text: file.text }]));
-      this.#open = "";
+      this.#load(files.loaded);
       this.#backStack = [];
+    });
+    onPhone.addEventListener("change", () => {
+      note.hidden = !onPhone.matches;
+      this.#load(this.edited);
+      this.#draw();
+      this.mark(this.#marked);
     });
     files.changed.on(() => this.#draw());
     files.revealed.on((position) => this.#show(position));
     new ResizeObserver(() => this.#scrollToTab(this.#tabs.querySelector<HTMLElement>("[aria-selected=true]"))).observe(
       this.#tabs,
     );
+  }
+
+  /** Makes a new editor state for each file. The next #draw shows the open one. */
+  #load(files: readonly EditedFile[]): void {
+    this.#states = new Map(files.map((file) => [file.name, { state: this.#state(file), text: file.text }]));
+    this.#open = "";
+    this.readOnlyChanged.emit();
   }
 
   override focus(): void {
@@ -237,6 +256,7 @@ export class CodeEditor extends HTMLElement implements Commands {
     const reveal = () => {
       const { state, scrollDOM } = this.#view;
       if (at > state.doc.length) return;
+      scrollDOM.scrollLeft = 0; // the debugger's values can be wider than the editor
       if (keepsPage) scrollDOM.scrollTop = this.#view.lineBlockAt(at).bottom - scrollDOM.clientHeight / 2;
       else this.#view.dispatch({ effects: cm.EditorView.scrollIntoView(at, { y: "center" }) });
     };

@@ -94,7 +94,7 @@ export function compilerLine({ builds, files }: Model, editor: CodeEditor): HTML
   const search = tool("Search", () => editor.search(), "Search in all files (Ctrl-Shift-F)"),
     format = tool("Format", () => void editor.format(), "Run gofmt and organize imports (Shift-Alt-F or Ctrl-S)"),
     keys = tool("Keys", showKeys, "The editor's keyboard shortcuts (F1)");
-  files.replaced.on(() => {
+  editor.readOnlyChanged.on(() => {
     for (const each of [format, keys]) set(each, "hidden", editor.readOnly);
   });
   return h("div", { class: "compiler" }, list, status, bar, h("div", { class: "tools" }, search, format, keys));

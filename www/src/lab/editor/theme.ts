@@ -22,8 +22,6 @@ const layout = cm.EditorView.theme({
   },
   "&.cm-focused": { outline: "none" },
   ".cm-scroller": { fontFamily: "var(--mono)", lineHeight: "1.5", containerType: "inline-size" },
-  // In a narrow editor nearly every comment would wrap, so the code scrolls sideways instead.
-  "@container (max-width: 660px)": { ".cm-lineWrapping": { whiteSpace: "pre", flexShrink: "0" } },
   // The padding lets the last lines scroll above the list of compile errors.
   ".cm-content": { caretColor: "var(--ink)", padding: "0.4rem 0 10rem" },
   ".cm-cursor": { borderLeftColor: "var(--ink)", borderLeftWidth: "2px" },

@@ -1,0 +1,47 @@
+package e2e
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/chromedp/cdproto/emulation"
+
+	"tabraft/raft/testkit/tier"
+)
+
+// In a narrow window, the task, the gap and its button are in view together, and the code does not scroll sideways. A
+// phone says that it is read-only, and a screen that becomes wider can edit without a reload.
+func TestLabOnSmallScreens(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
+	for _, size := range [][2]int64{{683, 768}, {960, 1000}} {
+		tb.view(size[0], size[1], "light")
+		tb.labPress(".gaps", "1")
+		waitTrue(t, tb, fmt.Sprintf("the gap in view in %v", size), spreadTimeout, `(() => {
+			const editor = document.querySelector("code-editor .code").shadowRoot;
+			const { scrollWidth, clientWidth } = editor.querySelector(".cm-scroller");
+			if (scrollWidth > clientWidth) return "the code scrolls sideways";
+			const parts = [".path strong", ".start .run"].map((selector) => document.querySelector(selector));
+			return [...parts, editor.querySelector(".cm-activeLine")].find((part) => {
+				const { top, bottom } = part.getBoundingClientRect();
+				return top < 0 || bottom > innerHeight;
+			})?.textContent ?? true;
+		})()`)
+	}
+
+	mustCall(tb, emulation.SetTouchEmulationEnabled, emulation.SetTouchEmulationEnabledParams{Enabled: true})
+	const isEditable = `document.querySelector("code-editor .code").shadowRoot
+		.querySelector(".cm-content").isContentEditable`
+	const hasNote = `document.querySelector("code-editor").innerText.includes("read-only")`
+	tb.view(390, 844, "light")
+	tb.leaveBy(`delete window.lab, location.reload()`)
+	tb.waitLab()
+	waitTrue(t, tb, "a read-only editor that says so", spreadTimeout, "!"+isEditable+" && "+hasNote)
+	wantInside(t, tb, "lab, read-only", views[0])
+	tb.view(744, 1133, "light")
+	waitTrue(t, tb, "an editor on a small tablet", spreadTimeout, isEditable+" && !"+hasNote)
+	tb.labPress(".gaps", "1")
+	tb.press("typed")
+	waitTrue(t, tb, "the text in the gap", spreadTimeout, `lab.save().includes("grant := typed")`)
+}
