@@ -301,8 +301,8 @@ func waitDrawn(t *testing.T, tb anyTab, want map[string]string) {
 }
 
 // lookAtTour checks that a step of the tour is readable in all views, and that a small phone shows the card together
-// with all servers and their commands. The layout is the same in all browsers, and resizing Firefox is slow, so only
-// Chromium is checked.
+// with all servers and their commands. A low screen must have room for the log. The layout is the same in all browsers,
+// and resizing Firefox is slow, so only Chromium is checked.
 func lookAtTour(t *testing.T, tb resizableTab, step string) {
 	t.Helper()
 	if _, isChromium := tb.(*tab); !isChromium {
@@ -311,6 +311,15 @@ func lookAtTour(t *testing.T, tb resizableTab, step string) {
 	tb.view(390, 664, "light")
 	waitTrue(t, tb, "the card and the ring on one screen at "+step, spreadTimeout, `[...document.querySelectorAll(
 		"tabraft-tour, tabraft-ring .server")].every((part) => part.getBoundingClientRect().bottom + scrollY <= innerHeight)`)
+	for _, size := range [][2]int64{{1366, 657}, {1280, 600}, {960, 768}} {
+		tb.view(size[0], size[1], "light")
+		waitTrue(t, tb, fmt.Sprintf("room for three rows of the log at %s in %v", step, size), spreadTimeout, `(() => {
+			const log = document.querySelector("tabraft-log .scroller"), row = log.querySelector("tbody tr:last-child");
+			if (!log.checkVisibility()) return true; // a server's details take its place
+			const rows = (log.clientHeight - log.querySelector("thead").offsetHeight) / row.offsetHeight;
+			return rows >= 3 || rows;
+		})()`)
+	}
 	wantReadable(t, tb, "tour "+step)
 }
 
