@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
 
+import type { Code } from "../pictures/recording";
 import { servePlan } from "../ui/disclosure";
 import type { Precompiled } from "./compile/builds";
 import { activityOf, failureOf } from "./gaps/progress";
@@ -905,6 +906,22 @@ test("a reload keeps the current gap of the open file, whichever gap was visited
       again.gaps.restore(model.gaps.kept);
       assert.equal(again.gaps.current()?.number, model.gaps.current()?.number, `gap ${first}, then gap ${last}`);
     }
+});
+
+test("the debugger never starts in a gap that the student has not reached", () => {
+  const { files, debug } = setUp().model;
+  const [first, second] = given.map(({ name }) => ({ file: name, line: 5, func: "" }));
+  const startOf = (...codes: Code[]) => {
+    const chain = codes.map((code) => ({ at: 0, server: "S0", text: "", code }));
+    debug.stepper.load({ code: codes[0]!, chain, sites: [], variables: [], writes: [] });
+    return debug.stepper.start.code;
+  };
+  assert.equal(startOf(first!, second!), first);
+  files.write("election.go", given[0]!.text.replace("false", "true"));
+  assert.equal(startOf(second!, first!), first);
+  assert.equal(startOf(second!), undefined);
+  files.write("leader.go", given[1]!.text.replace("commit()", "return"));
+  assert.equal(startOf(second!, first!), second);
 });
 
 test("a service that does not compile stops only its own tests", async () => {

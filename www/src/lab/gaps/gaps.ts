@@ -157,6 +157,12 @@ export class Gaps {
     return gap.done && this.runs.passed(gap.test) ? undefined : gap;
   }
 
+  /** Returns the gap that contains a line of code. */
+  at(code: Code): Step | undefined {
+    const found = this.#list.at(code);
+    return this.steps().find(({ number }) => number === found?.number);
+  }
+
   /** Returns the first unsolved gap. */
   next(steps = this.steps()): Step | undefined {
     return steps.find(({ done }) => !done);

@@ -1,15 +1,16 @@
 // Decides when the debugger takes the place of the tests beside the editor.
 
 import { Emitter } from "../../ui/emitter";
+import type { Recording } from "../../pictures/recording";
 import type { Files } from "../editor/files";
-import type { Gaps } from "../gaps/gaps";
+import type { Gaps, Step } from "../gaps/gaps";
 import type { Runs } from "../run/runs";
 import type { TestRuns } from "../run/test-runs";
 import { isClean } from "../run/program";
-import { Stepper } from "./stepper";
+import { recordedStart, type Start, Stepper } from "./stepper";
 
 export class DebugMode {
-  readonly stepper = new Stepper();
+  readonly stepper = new Stepper((recording) => this.#startOf(recording));
   readonly changed = new Emitter();
   #requested = false;
   /** True while a run is being reproduced for the debugger. */
@@ -87,6 +88,19 @@ export class DebugMode {
     // A correct service can fail on a Raft with unfilled gaps.
     if (test.service && gaps.stepsIn("").some(({ changed }) => !changed)) return;
     if (test.failed && !test.filesChanged && !gaps.wrong && !(gap && gaps.isOpen(gap))) this.open();
+  }
+
+  /**
+   * Chooses the line to look at first. A wrong gap can fail in a later one, which is still empty. The debugger then
+   * starts at the first remark about a gap that the student has written and not solved, or nowhere.
+   */
+  #startOf(recording: Recording): Start {
+    const { gaps } = this,
+      start = recordedStart(recording);
+    const isUnreached = (gap: Step | undefined) => gap && !gap.changed && gap.number > gaps.next()!.number;
+    if (!start.code || !isUnreached(gaps.at(start.code))) return start;
+    const isUnsolved = (gap: Step | undefined) => gap?.changed && !gap.done;
+    return recording.chain?.find(({ code }) => code && isUnsolved(gaps.at(code))) ?? {};
   }
 
   /** Calls `decide` once the gaps' cases have run, if the student still looks at the test then. */

@@ -176,9 +176,10 @@ export class Debugger {
 
   /** Shows the line to look at first, and reports whether the recording has one. */
   #goToStart(): boolean {
-    const { recording, chain } = this.#stepper;
-    if (chain.length > 0) this.#stepper.go(recording!.start, recording!.code);
-    return chain.length > 0;
+    const { start, chain } = this.#stepper;
+    if (chain.length === 0 || !start.code) return false;
+    this.#stepper.go(start.line, start.code);
+    return true;
   }
 
   goToFault(): void {
@@ -241,7 +242,7 @@ export class Debugger {
   #linesConcerned(withRaft: boolean): Line[] {
     const stepper = this.#stepper;
     const now = stepper.position?.line;
-    const chain = [stepper.recording?.start, ...stepper.chain.map(({ line }) => line)].flatMap(
+    const chain = [stepper.start.line, ...stepper.chain.map(({ line }) => line)].flatMap(
       (id) => stepper.line(id) ?? [],
     );
     if (!now) return chain;
@@ -276,7 +277,7 @@ export class Debugger {
     const ran = codeOf(step, this.#timeline!);
     const lines = ran.flatMap(({ step }) => stepper.linesOf(step)).map(({ id }) => id);
     const writes = ran.flatMap(({ writes = [] }) => writes).reverse();
-    const notable = [stepper.recording!.start, ...[...stepper.chain, ...writes].map(({ line }) => line), lines[0]];
+    const notable = [stepper.start.line, ...[...stepper.chain, ...writes].map(({ line }) => line), lines[0]];
     const id = notable.find((id) => lines.includes(id!));
     if (id) stepper.go(id);
     else if (step !== this.#analysis!.fault || !this.#goToStart())

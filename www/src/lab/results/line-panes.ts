@@ -57,7 +57,8 @@ export function chainPane(model: Model): HTMLElement {
   stepper.changed.on(() => {
     if (drawn === stepper.recording) return;
     drawn = stepper.recording;
-    const { chain = [], waiters, locks, code, start = 0 } = drawn ?? {};
+    const { chain = [], waiters, locks } = drawn ?? {},
+      { code, line: start = 0 } = stepper.start;
     const here = chain.filter((remark) => remark.code?.file === code?.file && remark.code?.line === code?.line);
     const first = here.find(({ line }) => line === start) ?? here[0] ?? (code && { text: "", code, line: start });
     const more = [...chain, ...(waiters ?? []), ...(locks ?? [])].filter((remark) => remark !== first).length;

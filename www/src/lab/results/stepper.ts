@@ -12,8 +12,18 @@ export interface Position {
   asked?: { name: string; value: Value } | undefined;
 }
 
+/** A place to start reading a recording, and its execution there. */
+export type Start = Pick<Remark, "code" | "line">;
+
+/** Returns the start that the recording itself names. */
+export function recordedStart({ code, start = 0 }: Recording): Start {
+  return code ? { code, line: start } : {};
+}
+
 export class Stepper {
   recording: Recording | undefined;
+  /** The line to look at first. It has no `code` if there is none. */
+  start: Start = {};
   /** The remarks that explain the failure. */
   chain: readonly Remark[] = [];
   position: Position | undefined;
@@ -28,11 +38,15 @@ export class Stepper {
   #byID = new Map<number, Line>();
   #history: Position[] = [];
 
+  /** `startOf` chooses the line to look at first. */
+  constructor(readonly startOf: (recording: Recording) => Start = recordedStart) {}
+
   /** Starts over with another recording, or with none. */
   load(recording?: Recording): void {
     if (recording === this.recording) return;
     const { chain, lines } = recording ?? {};
     [this.recording, this.chain, this.#lines, this.#history] = [recording, chain ?? [], lines ?? [], []];
+    this.start = recording ? this.startOf(recording) : {};
     this.#byID = new Map(this.#lines.map((line) => [line.id, line]));
     this.#set(undefined);
   }
