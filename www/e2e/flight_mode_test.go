@@ -74,3 +74,24 @@ func TestFlightMode(t *testing.T) {
 	l.finish(moveTimeout, left...)
 	w.check()
 }
+
+// Firefox refuses to create a connection while it is offline. Tabs that were loaded then still move to WebRTC when the
+// network returns.
+func TestFirefoxFlightMode(t *testing.T) {
+	tier.Nightly(t)
+	r := startFoxRoom(t)
+	tabs := r.openTabs(2)
+	back := flightMode(t)
+	waitTrue(t, tabs[0], "Firefox to be offline", fallbackTimeout, `!navigator.onLine`)
+	for _, tb := range tabs {
+		tb.reload()
+	}
+	r.transport = byBroadcast
+	waitFor(t, "links without a network", moveTimeout, func() error { return linked(tabs, nil, byBroadcast) })
+	r.put(r.waitCluster(2, tabs...), "colour", "green")
+	back()
+	waitFor(t, "links by WebRTC", moveTimeout, func() error { return linked(tabs, nil, byWebRTC) })
+	r.transport = byWebRTC
+	r.waitCluster(2, tabs...)
+	r.waitAcked(tabs...)
+}

@@ -10,8 +10,8 @@ export function hasWebRTC(): boolean {
     const connection = new RTCPeerConnection();
     connection.close();
     return connection instanceof EventTarget; // also true if an extension has merely wrapped the constructor
-  } catch {
-    return false;
+  } catch (error) {
+    return (error as Error).name === "InvalidStateError"; // Firefox is offline, and will connect once it is not
   }
 }
 
