@@ -10,6 +10,11 @@ const noticeDelay = 200;
 /** In milliseconds: a leader that was silent for less than this has missed no heartbeat. */
 const minSilence = 250;
 
+/** Says why servers campaign as soon as the old leader's connection has closed: see campaignDelay in package raft. */
+export const campaignInTurn =
+  "In Raft, a follower normally waits for a random timeout. " +
+  "As a shortcut, these tabs campaign at once, in the order of their IDs.";
+
 export class Reasons {
   readonly #events: readonly ElectionEvent[];
 
@@ -35,17 +40,6 @@ export class Reasons {
   hasStartedCampaign(loss: ElectionEvent): boolean {
     const first = this.#events.find(isRequest);
     return first !== undefined && loss.atMs <= first.atMs + noticeDelay && !this.summary.election.handover;
-  }
-
-  /** Says why a server campaigned first after the old leader's connection closed: see campaignDelay in package raft. */
-  firstInTurn(loss: ElectionEvent): string {
-    const first = requesterOf(this.#events.find(isRequest)!, this.summary.self),
-      absent = this.absentAt(loss),
-      lowest = this.#voters.find((id) => !absent.includes(id));
-    const rule =
-      "In Raft, a follower normally waits for a random timeout. " +
-      "As a shortcut, these tabs campaign at once, in the order of their IDs.";
-    return first === lowest ? `${rule} ${this.name(first)} has the lowest of those that are connected.` : rule;
   }
 
   /** Says why a server campaigned first, if no connection has closed. It may have done so unseen for a long time. */

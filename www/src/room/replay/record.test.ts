@@ -113,7 +113,7 @@ test("the replay says why a server campaigned first", () => {
     running = { absent: [] };
   assert.match(
     second("Fox", [closed, "90 sent Owl RequestPreVote 3"]),
-    /normally waits for a random timeout. As a shortcut.*order of their IDs. Fox has the lowest/,
+    /normally waits for a random timeout. As a shortcut.*order of their IDs.$/,
   );
   assert.match(second("Fox", [closed, ...campaign(140)]), /order of their IDs.$/);
   assert.match(

@@ -6,7 +6,7 @@ import { sending, standing } from "../../pictures/words";
 import { count } from "../../ui/labels";
 import type { ElectionEvent, ElectionSummary } from "../election";
 import { isReply, isRequest, oldLeaderOf, partsOf, requesterOf, type Part } from "./parts";
-import { Reasons } from "./reasons";
+import { campaignInTurn, Reasons } from "./reasons";
 
 export interface ReplayStep {
   /** Milliseconds since the first step. */
@@ -180,7 +180,7 @@ class ReplayBuilder {
     if (!isCause && hasCampaigns) return this.#step("Connections", [], () => `${closes}.`);
     const noticed = `${closes}, so ${reasons.name(this.#self)} knows that its leader is gone.`;
     this.#change(this.#self, { leader: null });
-    this.#step("The loss is noticed", [], () => (isCause ? `${noticed} ${reasons.firstInTurn(loss)}` : noticed));
+    this.#step("The loss is noticed", [], () => (isCause ? `${noticed} ${campaignInTurn}` : noticed));
   }
 
   /** Adds the step that explains the first campaign, unless a closed connection or a TimeoutNow does. */

@@ -53,23 +53,15 @@ function checkMessages({ atMs, messages, sentence }: ReplayFrame, truth: Truth, 
   });
 }
 
-function claimsAt({ atMs, messages, servers: drawn }: ReplayFrame, truth: Truth, room: number): Claims {
+function claimsAt({ atMs, messages }: ReplayFrame, truth: Truth, room: number): Claims {
   const ends = messages.flatMap(({ from, to }) => [from, to]),
     areEnds = ({ servers }: Parts) => servers.every((id) => ends.includes(id));
   const rolesAround = (id: string) => truth.rolesDuring(id, atMs - roleDelay, atMs + roleDelay),
-    campaignOf = (id: string) => rolesAround(id).find(({ role }) => role.endsWith("candidate")),
-    campaigns = (id: string) => campaignOf(id) !== undefined;
+    campaigns = (id: string) => rolesAround(id).some(({ role }) => role.endsWith("candidate"));
   const wasCandidate = (id: string, from: number, to = from) =>
     truth.rolesDuring(id, 0, Infinity).some(({ role, term }) => role === "candidate" && from <= term && term <= to);
   const isAway = (id: string) => truth.stoppedDuring(id, atMs - openDelay, atMs + 1),
     runs = (id: string) => truth.ranDuring(id, atMs - closeDelay, atMs + 1);
-  // Only this campaign's requests show who votes in it. A later campaign may have other voters.
-  const asked = (id: string, peer: string) => {
-    const { role, term } = campaignOf(id)!;
-    const kind = role === "precandidate" ? `RequestPreVote ${term + 1}` : `RequestVote ${term}`;
-    const message = `sent ${id} ${peer} ${kind}`;
-    return request("messages", { room, messages: [message] })[message] !== 0;
-  };
   const preVotesOf = (id: string) => {
     const terms = new Set(truth.rolesDuring(id, 0, Infinity).map(({ term }) => term + 1)),
       to = (peer: string) => [...terms].map((term) => `sent ${id} ${peer} RequestPreVote ${term}`);
@@ -91,8 +83,6 @@ function claimsAt({ atMs, messages, servers: drawn }: ReplayFrame, truth: Truth,
     "NAME has( left and)? connected": ({ servers }) => runs(servers[0]!),
     "NAME (knows that its leader is gone|has heard no more from NAME)": ({ servers }) => servers[0] === truth.self,
     "NAME no longer leads": ({ servers }) => rolesAround(servers[0]!).some(({ role }) => role !== "leader"),
-    "NAME has the lowest": ({ servers: [id] }) =>
-      campaigns(id!) && !drawn.some((other) => other.id < id! && !isAway(other.id) && asked(id!, other.id)),
     "this tab sees is NAME": ({ servers }) => truth.ranDuring(servers[0]!, atMs, Infinity),
     "NAME has asked NAME to take over": ({ servers }) => campaigns(servers[1]!),
     "NAMES campaigns? in term N|From term N to N, there are campaigns by NAMES": ({ servers, numbers: [from, to] }) =>
