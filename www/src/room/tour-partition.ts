@@ -37,8 +37,10 @@ export function describePartition(partition: Partition, state: State): { title: 
   const title = "Heal the partition",
     leader = majority.find(isLeader);
   // A tab that is cut off misses changes of the voters, so it cannot count them on another side.
-  if (majority.length === 0 || leader?.blocked)
-    return { title, text: "This tab's side has no majority, so it cannot commit anything." };
+  if (majority.length === 0 || leader?.blocked) {
+    const hasLearners = !state.members.every(isVoter); // they may be about to give this side a majority
+    return { title, text: hasLearners ? "" : "This tab's side has no majority, so it cannot commit anything." };
+  }
   const without = minority.length > 0 ? ` without ${namesOf(minority)}` : "";
   return { title, text: leader && reachesMajority(state) ? `The leader still reaches a majority${without}.` : "" };
 }

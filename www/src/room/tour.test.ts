@@ -213,6 +213,14 @@ test("a server that is closed behind a partition does not count for its side", (
   assert.equal(stepAt("cut", { leader: "", cut: "A", closed: "C" }).title, "Heal the partition");
 });
 
+test("in a room with learners, the tour does not say that a side has no majority", () => {
+  const scene = sceneOf({ servers: "ABCD", writes: 2, cut: "A" });
+  assert.match(followTour(scene)!.text, /no majority/);
+  scene.state.members[3]!.voter = false;
+  scene.state.members[2]!.voter = false;
+  assert.doesNotMatch(followTour(scene)!.text, /no majority/);
+});
+
 test("a tab that may have missed a change of the voters counts no majority", () => {
   assert.match(stepAt("failover", { writes: 2, cut: "A" }).text, /^This tab's side has no majority/);
   assert.match(stepAt("cut", { leader: "C", previous: "A", cut: "A" }).text, /^A majority has elected C, which is on/);

@@ -55,4 +55,12 @@ export const rareWalks: readonly { seed: number; text: string }[] = [
       "open:0,obey:2,reload:3:hasty,obey:0:hasty,obey:4,close:2:hasty,obey:0,obey:0,crash:3,linger:4,close:2,cut:6," +
       "write:0:hasty,close:1:hasty,open:0,obey:0:hasty,open:0,crash:3,obey:4,restart:4:hasty,write:0:hasty,crash:0",
   },
+  // A partition changes while learners replace closed voters.
+  {
+    seed: 9014760259,
+    text:
+      fiveTabs +
+      "reload:5,restart:0,open:0,open:4,reload:2,reload:2,open:0,restart:1,close:0,close:4:hasty,restart:5," +
+      "reload:3,cut:6:hasty,cut:0,linger:6,open:6",
+  },
 ];
