@@ -33,6 +33,15 @@ func TestPackageInNode(t *testing.T) {
 		nodeTests+"quorum.test.js", "www/examples/snakes.test.js")
 }
 
+// Jest's jsdom has neither of these globals, and a test must be able to import a component that never joins.
+func TestImportNeedsNoTextEncoder(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	p := projectWith(t, archive(t), "react")
+	p.run("node", "--input-type=module", "-e", `delete globalThis.TextEncoder; delete globalThis.TextDecoder;
+		for (const entry of ["tabraft", "tabraft/react", "tabraft/testing"]) await import(entry);`)
+}
+
 func TestMachinesAgreeOnManyReducers(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()

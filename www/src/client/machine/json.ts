@@ -14,8 +14,13 @@ const extents = new WeakMap<object, { bytes: number; depth: number }>();
 
 export const isObject = (value: unknown): value is Fields => typeof value === "object" && value !== null;
 
-const encoder = new TextEncoder();
-export const byteLength = (text: string): number => encoder.encode(text).length;
+/** It is created at its first use, because Jest's jsdom has no TextEncoder, and an import must not fail there. */
+let encoder: TextEncoder | undefined;
+
+export function byteLength(text: string): number {
+  encoder ??= new TextEncoder();
+  return encoder.encode(text).length;
+}
 
 /** Returns the size of a primitive or a frozen value as JSON, in bytes. */
 export function bytesOf(value: unknown): number {
