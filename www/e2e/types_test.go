@@ -41,6 +41,18 @@ var annotations = strings.NewReplacer(
 	"useState(null)", "useState<string | null>(null)",
 )
 
+// Older projects use the resolution "node", which ignores the package's "exports".
+func TestTypesResolveAsInOlderProjects(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	p := projectWith(t, archive(t), "typescript", "@types")
+	p.write("main.ts", `export { join } from "tabraft"
+		export { useMachine } from "tabraft/react"
+		export { createRoom } from "tabraft/testing"`)
+	p.run("node", "node_modules/typescript/bin/tsc", "--noEmit", "--strict", "--target", "es2022", "--types", "react",
+		"--moduleResolution", "node", "main.ts")
+}
+
 // Each script of the guides that uses tabraft is compiled as TypeScript. Only the guides for frameworks define
 // functions and components of their own, whose parameters the reader annotates.
 func TestManualCompilesInANewTypeScriptProject(t *testing.T) {
