@@ -73,7 +73,7 @@ const failedDownloads: Record<string, () => Promise<Response>> = {
 };
 for (const [name, response] of Object.entries(failedDownloads)) {
   test(`join() names the file after ${name}, and downloads it again`, async (t) => {
-    const message = /^tab\.wasm did not load from .*program\.wasm\. Check the network/;
+    const message = /^tab\.wasm did not load from .*program\.wasm\. Check the network.* not copied node_modules/;
     await assert.rejects(joinWith(t, response()), { code: "failed", message });
     await assert.rejects(joinAgainWith(t, Promise.reject(new Error("second download"))), /second download/);
   });

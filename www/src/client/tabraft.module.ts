@@ -54,7 +54,9 @@ async function download(url: string): Promise<WebAssembly.Module> {
     programs.set(url, program);
     return program;
   } catch (cause) {
-    const advice = "Check the network and try again, or reload the page.";
+    const advice =
+      "Check the network and try again, or reload the page. If it never loads, the site's build has probably not " +
+      "copied node_modules/tabraft/build/npm/tab.wasm to that address, which Angular does only with a setting.";
     throw failure("failed", `tab.wasm did not load from ${url}. ${advice} (${cause})`);
   }
 }
