@@ -587,7 +587,7 @@ func TestFullDiskLosesNoSavedData(t *testing.T) {
 	}
 	want(t, err, ErrQuota)
 	l.Close()
-	want(t, store.Replace(append(make([]byte, wal.RecordHeader), data...)), ErrQuota)
+	want(t, store.Replace(slices.Repeat(data, 3)), ErrQuota)
 	stored, err := log(t, store).Load()
 	if err != nil || len(stored.Entries) != saved-1 {
 		t.Errorf("%d entries are stored, %d were acknowledged: %v", len(stored.Entries), saved-1, err)
