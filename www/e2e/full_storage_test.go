@@ -52,7 +52,8 @@ func TestLabKeepsWorkOfWhichItCannotStoreAVersion(t *testing.T) {
 	wantWork := func(after string) {
 		t.Helper()
 		var now string
-		if tb.eval("lab.save()", &now); now != work {
+		tb.eval("lab.save()", &now)
+		if now != work {
 			t.Fatalf("after %s, the files are:\n%.300s", after, now)
 		}
 	}
@@ -81,7 +82,8 @@ func TestLabKeepsWorkOfWhichItCannotStoreAVersion(t *testing.T) {
 
 	var listed int
 	tb.fileMenu("Earlier versions")
-	if tb.eval(`document.querySelectorAll("dialog.versions[open] li").length`, &listed); listed != 1 {
+	tb.eval(`document.querySelectorAll("dialog.versions[open] li").length`, &listed)
+	if listed != 1 {
 		t.Errorf("%d versions are listed, and one is stored", listed)
 	}
 	tb.eval(`document.querySelector("dialog.versions[open]").close(), (window.isFull = false)`, nil)
