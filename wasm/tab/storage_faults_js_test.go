@@ -144,8 +144,8 @@ const lastKey = "last"
 // TestFaultyTab is the program of the tab that has the fault. It reports what it has acknowledged, and what it has told
 // the user.
 func TestFaultyTab(t *testing.T) {
+	tier.Manual(t, js.Global().Get("faultyTab").Truthy(), "TestStorageFaults")
 	hooks := js.Global().Get("faultyTab")
-	tier.Manual(t, hooks.Truthy(), "TestStorageFaults")
 	report := func(what, text string) { js.Global().Call("postMessage", []any{what, text}) }
 	var job faultJob
 	must.Succeed(t, json.Unmarshal([]byte(hooks.Get("job").String()), &job))

@@ -41,6 +41,12 @@ export interface Version {
   sitting?: true;
 }
 
+/**
+ * What became of the work before a change. Starter files need no version. After "refused", which the page has already
+ * explained, the work must stay as it is.
+ */
+export type Backup = "kept" | "not needed" | "refused";
+
 /** Returns the newest version in which a service was set aside. Older versions of the page kept one service at a time:
  * opening another one moved all files into a version, named after the title of the new service. */
 export function displacedService(versions: readonly Version[], folder: string): Version | undefined {

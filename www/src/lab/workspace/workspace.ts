@@ -22,7 +22,16 @@ import { pack, writeArchive } from "./work";
 import { endedSitting } from "./sittings";
 import { Sync } from "./sync";
 import { fileOfMake } from "./whole-raft";
-import { displacedService, stash, stashed, type Stored, type Version, type Work, WorkStore } from "./work-store";
+import {
+  type Backup,
+  displacedService,
+  stash,
+  stashed,
+  type Stored,
+  type Version,
+  type Work,
+  WorkStore,
+} from "./work-store";
 import type { Lab } from "../protocol";
 
 /** Changes are stored after this many milliseconds. */
@@ -45,12 +54,6 @@ interface Folder {
   problem: string;
   tells?: Plan;
 }
-
-/**
- * What became of the work before a change. Starter files need no version. After "refused", which the page has already
- * explained, the work must stay as it is.
- */
-export type Backup = "kept" | "not needed" | "refused";
 
 /** Reports whether this page displays a folder served by `tabraft lab serve`. */
 export function showsFolder(): boolean {
