@@ -84,9 +84,10 @@ var labWalk = walk{
 		`const file = pick(lab.files()), line = "// written " + n + "\n";
 		lab.write(file.name, file.text + line);
 		sessionStorage.written = (sessionStorage.written ?? "") + line`,
-		`const tab = text(".chapters [aria-current]").split(" ")[0];
+		`const tab = text(".chapters [aria-current]").split(" ")[0], count = lab.files().length;
 		press(".file-menu > button");
 		press("[role=menuitem]", "Delete");
+		while (count > 1 && lab.files().length === count) await pause(); // a version is stored first
 		if (!text(".chapters [aria-current]").startsWith(tab)) throw new Error("deleting has left " + tab);
 		const undoButtons = all(".notice-line button").filter((button) => button.textContent.includes("Undo"));
 		if (undoButtons.length > 1) throw new Error("two notices offer Undo");
