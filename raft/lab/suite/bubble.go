@@ -59,7 +59,7 @@ var prepare = sync.OnceFunc(func() {
 	if runtime.GOARCH != "wasm" {
 		// Otherwise the first log.Printf would load the time zone. That reads the clock and locks the environment,
 		// which draws one of the seed's delays and shifts all later ones. WebAssembly does neither.
-		time.Now().Zone()
+		time.Now().Zone() //lint:ignore SA4017 it loads the time zone
 	}
 })
 
