@@ -309,6 +309,27 @@ func (b *browser) openWith(url string, options openOptions) *tab {
 	return tb
 }
 
+// openAs opens a page in a separate browser context, which shares no stored data with other tabs.
+func (b *browser) openAs(url string) *tab {
+	b.t.Helper()
+	own, err := callBrowser(b, target.CreateBrowserContext, target.CreateBrowserContextParams{})
+	must.Succeed(b.t, err)
+	b.t.Cleanup(func() {
+		if b.t.Failed() {
+			return // keep the tab open for its artifacts; it closes with the browser
+		}
+		// Ignore the error, because the browser may have exited.
+		_, _ = callBrowser(b, target.DisposeBrowserContext, target.DisposeBrowserContextParams(own))
+	})
+	yes := true
+	created, err := callBrowser(b, target.CreateTarget,
+		target.CreateTargetParams{URL: url, BrowserContextID: own.BrowserContextID, NewWindow: &yes})
+	must.Succeed(b.t, err)
+	tb := b.adopt(created.TargetID)
+	waitTrue(b.t, tb, "the page to replace the blank one", loadTimeout, `location.href !== "about:blank"`)
+	return tb
+}
+
 // openAll opens n tabs of one page without waiting between them.
 func (b *browser) openAll(url string, n int) []*tab {
 	b.t.Helper()
