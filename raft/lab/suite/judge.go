@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -109,7 +110,8 @@ var harmful = []rules.Kind{
 // FindHarm sets Harm if the failure or one of its findings is a safety violation.
 func (f *Failure) FindHarm() {
 	if slices.Contains(harmful, f.Kind) {
-		f.Harm, _, _ = strings.Cut(f.Message, "\n")
+		message, _, _ := strings.Cut(f.Message, "\n")
+		f.Harm = cmp.Or(f.Harm, message) // operations that contradict each other say more than "not linearizable"
 		return
 	}
 	found := f.findings()
