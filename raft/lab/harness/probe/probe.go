@@ -232,14 +232,14 @@ func (r *Run) Exited(status int) {
 
 // Panicked is called when a panic is about to end the program.
 func (r *Run) Panicked(value any) {
-	record.Panicked()
 	stack := string(debug.Stack())
 	crash, _ := suite.ExplainCrash(fmt.Sprintf("panic: %v\n\n%s", value, stack))
 	if labPanic.MatchString(stack[max(0, strings.LastIndex(stack, "\npanic(")):]) {
 		r.finish(suite.Untested, &suite.Failure{Message: suite.LabPanic(crash.Message)})
 	}
 	f := &suite.Failure{Kind: rules.Panicked, Message: crash.Message, Stacks: crash.Stack, Code: crash.Code}
-	if crash.Code != nil {
+	if crash.Code != nil { // otherwise the student's last line is innocent, such as a deferred Kill
+		record.Panicked()
 		f.Message += ", at " + crash.Where
 	} else {
 		f.Message = "the course's tester: " + f.Message
