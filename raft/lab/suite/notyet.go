@@ -20,7 +20,8 @@ func (f *Failure) AddNotYet(watch *rules.Observer) {
 }
 
 func (f *Failure) removeInnocentLines() {
-	if f.NotYet != nil && !f.isPanic() {
+	hasPanickedInTester := f.Kind == rules.Panicked && f.Code == nil
+	if f.NotYet != nil && (!f.isPanic() || hasPanickedInTester) {
 		f.Code = nil
 		f.Timeline.RemoveLines()
 	}
@@ -31,7 +32,7 @@ func (r Result) notYetText(n *rules.NotYet) string {
 	switch {
 	case n == nil:
 		return ""
-	case !r.FollowsGuide:
+	case !r.FollowsGuide || n.Steps == nil:
 		return n.Text + "."
 	}
 	var numbers []string

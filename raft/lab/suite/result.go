@@ -101,7 +101,8 @@ type Failure struct {
 	Unsent []unsent.Field `json:"unsent,omitempty"`
 	// Unread says which of the Raft's RPCs the lab could not read, and so could not use to explain the failure.
 	Unread string `json:"unread,omitempty"`
-	// NotYet is something that has not happened in the whole run, as in an unfinished Raft: see AddNotYet.
+	// NotYet is something that has not happened in the whole run, as in an unfinished Raft, or the methods
+	// of a service that are still empty: see AddNotYet and NoteEmptyMethods.
 	NotYet *rules.NotYet `json:"notYet,omitempty"`
 	// MayNeedDelays is set if the run had the delays of HasDelays, and no rule explains its failure.
 	MayNeedDelays bool `json:"mayNeedDelays,omitempty"`
@@ -263,6 +264,9 @@ func (l *Base) explain(r *Result) {
 		l.explainRaft(f, cmp.Or(l.explainer.Load(), l.observer), kind)
 	}
 	l.subject.Report(r)
+	if f != nil && l.Service {
+		f.NoteEmptyMethods()
+	}
 	if f != nil {
 		f.AddUnsent(cmp.Or(l.explainer.Load(), l.observer))
 	}

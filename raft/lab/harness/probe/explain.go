@@ -118,6 +118,9 @@ func (r *Run) explain(f *suite.Failure) {
 			f.AddNotYet(g.observer)
 		}
 	}
+	if r.Service {
+		f.NoteEmptyMethods()
+	}
 	if f.NotYet != nil { // a course has its own steps
 		f.NotYet = &rules.NotYet{Text: f.NotYet.Text}
 	}

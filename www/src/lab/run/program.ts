@@ -350,6 +350,7 @@ export class Program {
     const recording = again?.story?.recording,
       spins = again?.story?.spins;
     if (spins) return notRecorded(`the loop at ${spins.file}:${spins.line} spins, and needs a time.Sleep`);
+    if (again?.notYet && !recording && hasProblem(run)) return { notYet: again.notYet }; // a note needs no lines
     if (until && !recording) return this.record(run, changes, signal, 0); // the replay may fail later
     if (!recording || hasProblem(again) !== hasProblem(run) || (run.course === "failed" && again.beyond))
       return notRecorded("the replay of this seed went differently");
