@@ -148,9 +148,8 @@ func (f *Failure) AddClients(
 			f.Timeline = t
 		}
 	}
-	const longWait = 2 // seconds
 	waiting := slices.IndexFunc(ops, func(op linearizability.Op) bool {
-		return op.Return == 0 && f.At-op.Call.Seconds() > longWait
+		return op.Return == 0 && f.At-op.Call.Seconds() > rules.StuckAfter.Seconds()
 	})
 	if waiting >= 0 && f.Diagnosis == nil && f.Code == nil && len(verdict.Ops) == 0 {
 		op := ops[waiting]

@@ -42,7 +42,7 @@ func (t *Timeline) AddClientOps(ops []linearizability.Op, verdict linearizabilit
 	}
 	added := clientEvents(ops, verdict, start)
 	if cause != nil {
-		t.Recording.explainService(t.Events, cause)
+		t.Recording.explainService(t.Events, cause, returnOf(ops, cause))
 		for _, note := range cause.Notes {
 			if note.Actor != "" {
 				note.Server = t.columnOf(note.Actor)
@@ -52,10 +52,12 @@ func (t *Timeline) AddClientOps(ops []linearizability.Op, verdict linearizabilit
 		at := cmp.Or(cause.At, time.Duration(t.End*float64(time.Millisecond)))
 		added = append(added, Note{At: at, Server: cause.Server, Text: cause.Text}.event("fault"))
 	}
-	if i := slices.IndexFunc(ops, func(op linearizability.Op) bool { return op.Return == 0 }); i >= 0 && !violated {
+	// A single server's clients nearly always have some operation in flight, which says nothing unless it is stuck.
+	isWaiting := func(op linearizability.Op) bool {
+		return op.Return == 0 && (len(t.Servers) > 1 || t.End-milliseconds(op.Call) > milliseconds(StuckAfter))
+	}
+	if i := slices.IndexFunc(ops, isWaiting); i >= 0 && !violated {
 		t.Recording.explainClerk(t.Events, ops[i].Client)
-	} else if len(ops) > 0 && len(t.Servers) == 1 { // without a Raft, only the server or the Clerk can be at fault
-		t.Recording.explainClerk(t.Events, ops[cmp.Or(verdict.Last, len(ops)-1)].Client)
 	}
 	proof := t.merge(added)
 	if !violated {
@@ -69,6 +71,18 @@ func (t *Timeline) AddClientOps(ops []linearizability.Op, verdict linearizabilit
 	t.End = max(t.End, milliseconds(last.Return))
 	t.Events = append(t.Events, TimelineEvent{"at": t.End, "kind": "broken", "server": serverOrNil(last.Server - 1),
 		"rule": NotLinearizable, "text": verdict.Text, "proof": proof})
+}
+
+// StuckAfter is how long an operation must have waited for a report to say so.
+const StuckAfter = 2 * time.Second
+
+// returnOf returns the operation that a Clerk has ended in violation of a rule, or nil.
+func returnOf(ops []linearizability.Op, cause *Finding) *linearizability.Op {
+	i := slices.IndexFunc(ops, func(op linearizability.Op) bool { return op.Return != 0 && op.Return == cause.At })
+	if i < 0 || cause.Server >= 0 {
+		return nil
+	}
+	return &ops[i]
 }
 
 // columnOf returns the index of a Note's Actor among the timeline's servers, and adds it if necessary.

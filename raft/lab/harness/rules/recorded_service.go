@@ -4,14 +4,15 @@ import (
 	"cmp"
 	"reflect"
 	"slices"
-	"time"
 
 	"tabraft/raft/lab/harness/record"
+	"tabraft/raft/linearizability"
 )
 
 // explainService replaces the chain with the service's actions that led to a violation. This is a separate step
 // because package causes finds the violation only after the timeline has been built.
-func (r *Recording) explainService(events []TimelineEvent, cause *Finding) {
+// returned is the operation whose result is the violation, or nil.
+func (r *Recording) explainService(events []TimelineEvent, cause *Finding, returned *linearizability.Op) {
 	if r != nil && r.builder.submit != nil && cause.Label == "Stalled" { // the chain already shows where Submit waits
 		return
 	}
@@ -23,15 +24,14 @@ func (r *Recording) explainService(events []TimelineEvent, cause *Finding) {
 		if len(q.chain) == 0 {
 			q.addHandling(q.server(cause.Server), cause.Written)
 		}
-		if len(q.chain) == 0 {
+		if len(q.chain) == 0 && returned != nil {
+			q.addClerksReturn(returned)
+		} else if len(q.chain) == 0 {
 			q.addLastStep(func(s *record.Step) bool {
 				lane := q.laneOf(s.Server)
 				isOffender := lane == cause.Server || cause.Server < 0 && lane >= firstClientLane
 				return isOffender && (cause.At-s.At).Abs() < sameMoment
 			})
-		}
-		if len(q.chain) == 0 && cause.Server < 0 {
-			q.addClerksReturn(cause.At)
 		}
 		q.addRequest(cause.Written)
 	})
@@ -44,8 +44,6 @@ func (r *Recording) explainClerk(events []TimelineEvent, client int) {
 			// The other servers are right to turn the client away.
 			if leads := lastEvent(q.history, func(e *event) bool { return e.is(replied, appendEntries) }); leads != nil {
 				q.addLastStep(func(s *record.Step) bool { return s.Server == leads.mark.Step.Server && s.Origin == nil })
-			} else if len(q.servers) == 1 {
-				q.addLastStep(func(s *record.Step) bool { return s.Server == q.server(0) })
 			}
 			q.addLastStep(func(s *record.Step) bool { return q.laneOf(s.Server) == firstClientLane+client })
 		})
@@ -83,13 +81,15 @@ func (q *chainBuilder) addLastStep(matches func(*record.Step) bool) {
 	}
 }
 
-// addClerksReturn adds the last line that a Clerk ran before one of its calls returned at a time. A step that only
-// returns has no effect, so it is not among the Steps.
-func (q *chainBuilder) addClerksReturn(at time.Duration) {
+// addClerksReturn adds the last line that a Clerk ran before an operation returned. The end of that step would be too
+// late, because a step runs on into the client's next operation.
+func (q *chainBuilder) addClerksReturn(op *linearizability.Op) {
 	for e := range record.Executions(q.until) {
-		isOfClerk := e.Step.OfService && q.laneOf(e.Step.Server) >= firstClientLane
-		if isOfClerk && e.At <= at && at-e.At < sameMoment {
-			q.addEnd(e.Step, "")
+		isOfClerk := e.Step.OfService && q.laneOf(e.Step.Server) == firstClientLane+op.Client
+		if isOfClerk && e.At <= op.Return && op.Return-e.At < sameMoment && !e.Unlocks() {
+			q.add(e.Line, "reached this line").isPlace = true
+			ran := slices.DeleteFunc(e.Step.Executions(), func(other *record.Execution) bool { return other.Seq > e.Seq })
+			q.addLastHeld(ran, func(s *record.Site) bool { return s.Func == e.Func })
 			return
 		}
 	}
