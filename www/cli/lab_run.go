@@ -15,10 +15,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"tabraft/raft/input"
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/harness/shell"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
@@ -41,6 +41,12 @@ type labRunOptions struct {
 	recorded builder.Replay
 	opened   *builder.Package  // stays open for the replay
 	sources  map[string]string // the student's files, once blameField has read them
+
+	// The searches that follow a failure's report, because they take much longer. Each is nil if it does not apply.
+	// scanDelays looks for a line whose delay fails the test. findFault says whether a service or its Raft is at fault,
+	// and with wantsLine, it may first print a second report to out.
+	scanDelays func(failed builder.Result)
+	findFault  func(failed builder.Result, wantsLine bool, out io.Writer) *runner.Blame
 }
 
 // labRun is `tabraft lab run`.
@@ -131,6 +137,9 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 	}
 	switch {
 	case o.asJSON:
+		if failed := report.Shown(); o.canFindFault(ctx, failed) {
+			report.Blame = o.findFault(*failed, false, io.Discard)
+		}
 		o.fallback.addRaceBehindFailure(ctx, report)
 		report.UseCommonNames()
 		out := json.NewEncoder(stdout)
@@ -233,14 +242,17 @@ func (o *labRunOptions) runBuiltin(
 	if err != nil {
 		return nil, p.Attribute(ctx, err)
 	}
-	failed := report.Shown()
-	hasFailed := failed != nil && failed.Failure != nil && !failed.HasRace()
-	if !hasFailed || o.Cases == nil || p.RaftBelow() == "" || o.onTextbook || ctx.Err() != nil {
-		return report, nil
+	if o.Cases != nil && p.RaftBelow() != "" && !o.onTextbook {
+		o.findFault = func(failed builder.Result, _ bool, _ io.Writer) *runner.Blame {
+			fmt.Fprintln(stderr, "checking whether the service or its Raft is at fault")
+			blame, err := p.Blame(ctx, program, failed, o.Options)
+			if err != nil {
+				return p.Undecided(failed, "the comparison with the textbook Raft did not finish")
+			}
+			return blame
+		}
 	}
-	fmt.Fprintln(stderr, "checking whether the service or its Raft is at fault")
-	report.Blame, err = p.Blame(ctx, program, *failed, o.Options)
-	return report, err
+	return report, nil
 }
 
 // build compiles the test program, and reports the first gap (fill-in exercise) whose answer is wrong.
@@ -270,7 +282,7 @@ func (o *labRunOptions) test(ctx context.Context, program string, stdout, stderr
 	progress := newProgress(stderr)
 	o.Done = func(r suite.Result, done, of int) {
 		if o.Count == 1 && !o.asJSON {
-			progress.clear()
+			progress.end(r.Test)
 			if !o.verbose {
 				r.Lines = clipLines(r.Lines)
 			}
@@ -279,6 +291,9 @@ func (o *labRunOptions) test(ctx context.Context, program string, stdout, stderr
 		progress.show(done, of)
 	}
 	options := o.Options
+	if o.Count == 1 && !o.asJSON {
+		options.Started = progress.start
+	}
 	options.RaceCheck = o.fallback.check()
 	report, err := builder.Run(ctx, program, options)
 	progress.clear()
@@ -318,49 +333,4 @@ func (t *reporter) text(r suite.Result) string {
 		return bare.Text("") + r.Headline() + "\n"
 	}
 	return r.Text("")
-}
-
-// progress is a progress bar. It prints nothing unless the output is a terminal.
-type progress struct {
-	w     io.Writer
-	tty   bool
-	start time.Time
-	width int
-}
-
-func newProgress(w io.Writer) *progress {
-	p := &progress{w: w, start: time.Now()}
-	if f, ok := w.(*os.File); ok {
-		info, err := f.Stat()
-		p.tty = err == nil && info.Mode()&os.ModeCharDevice != 0
-	}
-	return p
-}
-
-func (p *progress) show(done, of int) {
-	if !p.tty || of == 0 {
-		return
-	}
-	const cells = 40
-	bar := make([]byte, cells)
-	for i := range bar {
-		bar[i] = '.'
-		if i < cells*done/of {
-			bar[i] = '#'
-		}
-	}
-	line := fmt.Sprintf("%s %d of %d", bar, done, of)
-	if spent := time.Since(p.start); done > 0 && done < of && spent > 3*time.Second {
-		left := spent * time.Duration(of-done) / time.Duration(done)
-		line += fmt.Sprintf(", about %s left", left.Round(time.Second))
-	}
-	fmt.Fprintf(p.w, "\r%-*s", p.width, line)
-	p.width = len(line)
-}
-
-func (p *progress) clear() {
-	if p.tty && p.width > 0 {
-		fmt.Fprintf(p.w, "\r%*s\r", p.width, "")
-		p.width = 0
-	}
 }

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout"
@@ -146,48 +147,88 @@ func (o *labRunOptions) runOwn(
 		return nil, err
 	}
 	report.Tests = builder.CheckoutTests
-	if !o.Real && (report.Found() && !own.service || own.service && report.Shortest() != nil) {
-		asked.investigate(ctx, report, own.service, at, temp, stderr)
+	if !o.Real && report.Found() && !own.service {
+		asked.aim(ctx, report, at, temp, stderr)
 	}
-	if shown := report.Shown(); shown != nil && shown.Failure != nil && shown.Failure.MayNeedDelays && !o.asJSON {
-		fmt.Fprintf(stderr, "checking whether %s fails because one line was delayed\n", shown.Test)
+	if !o.Real && own.service {
+		o.findFault = func(failed builder.Result, wantsLine bool, out io.Writer) *runner.Blame {
+			return asked.compareWithBuiltin(ctx, failed, wantsLine, at, temp, out, stderr)
+		}
+	}
+	o.scanDelays = func(failed builder.Result) {
+		fmt.Fprintf(stderr, "checking whether %s fails because one line was delayed\n", failed.Test)
 		progress := newProgress(stderr)
-		own.programs[shown.Test].ScanDelays(ctx, shown.Result, checkout.MaxScanCPU, progress.show)
+		own.programs[failed.Test].ScanDelays(ctx, failed.Result, checkout.MaxScanCPU, progress.show)
 		progress.clear()
 	}
 	return report, nil
 }
 
-// investigate runs the lab's built-in tests to add two findings to the report of a checkout's tests: whether a
-// suspected bug causes a real failure, and whether a service or its Raft is at fault. It changes no verdict, so it
-// ignores its own errors.
-func (o *labRunOptions) investigate(
-	ctx context.Context, report *builder.Report, service bool, at, temp string, log io.Writer,
-) {
-	failed := report.Shown()
-	if service {
-		if failed.HasRace() { // its lines show who is at fault
-			return
-		}
-		if report.Blame = builder.BlameFromReport(*failed); report.Blame != nil {
-			return
-		}
-	}
+const investigating = "investigating with the lab's own tests; this does not change any verdict"
+
+// aim runs the lab's built-in tests to find out whether a Raft's suspected bug causes a real failure. It changes no
+// verdict, so it ignores its own errors.
+func (o *labRunOptions) aim(ctx context.Context, report *builder.Report, at, temp string, log io.Writer) {
 	p, err := builder.Open(ctx, at)
 	if err != nil {
 		return
 	}
 	defer p.Close()
-	fmt.Fprintln(log, "investigating with the lab's own tests; this does not change any verdict")
+	fmt.Fprintln(log, investigating)
 	program := toolchain.Executable(temp, "lab")
-	err = o.build(ctx, p, program, io.Discard)
-	switch {
-	case err == nil && o.Cases == nil:
+	if o.build(ctx, p, program, io.Discard) == nil && o.Cases == nil {
 		report.Aim(ctx, program)
-	case err == nil && service:
-		report.Blame, err = p.Explain(ctx, program, *failed, o.Options)
 	}
-	if err != nil && service {
-		report.Blame = p.Undecided(*failed, "the lab has no version of this test that it can run on your code")
+}
+
+// compareWithBuiltin runs the lab's version of a service's failed test, and returns whether the service or its Raft is
+// at fault, or nil if it has no Raft. If wantsLine is set, it first prints what that version finds.
+func (o *labRunOptions) compareWithBuiltin(
+	ctx context.Context, failed builder.Result, wantsLine bool, at, temp string, out, log io.Writer,
+) (blame *runner.Blame) {
+	p, err := builder.Open(ctx, at)
+	if err != nil {
+		return nil
 	}
+	defer p.Close()
+	if p.RaftBelow() != "" {
+		blame = builder.BlameFromReport(failed)
+	}
+	wantsBlame := p.RaftBelow() != "" && blame == nil
+	if !wantsLine && !wantsBlame {
+		return blame
+	}
+	fmt.Fprintln(log, investigating)
+	o.builtin = true
+	again := o.replay(at, "") // before the build detects a year that the user has not named
+	program := toolchain.Executable(temp, "lab")
+	var alike *builder.Result
+	if err = o.build(ctx, p, program, io.Discard); err == nil {
+		alike, err = builder.FailAlike(ctx, program, failed, o.Options)
+	}
+	if alike != nil && wantsLine && !o.race {
+		printAlike(out, builtinReplay(ctx, p, temp).Record(ctx, *alike), failed, again)
+	}
+	if alike != nil && wantsBlame {
+		blame, err = p.Blame(ctx, program, *alike, o.Options)
+	}
+	switch {
+	case !wantsBlame:
+	case err != nil:
+		return p.Undecided(failed, "the lab has no version of this test that it can run on your code")
+	case alike == nil:
+		return p.Undecided(failed, "the lab's version of this test does not fail in the same way")
+	}
+	return blame
+}
+
+// printAlike prints the report of the lab's version of a test, if that says more than the report of the checkout's.
+// Without a diagnosis, its lines would only be the last ones that happened to run.
+func printAlike(out io.Writer, alike, own builder.Result, again func(suite.Result) string) {
+	f := alike.Failure
+	if f == nil || f.Diagnosis == nil || f.FirstPlace() == nil && own.Failure.Diagnosis != nil {
+		return
+	}
+	fmt.Fprintf(out, "The lab's own version of %s fails too, with seed %d:\n%s", alike.Test, alike.Seed,
+		alike.Report(again(alike.Result)))
 }

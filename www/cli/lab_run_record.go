@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"path"
 	"strings"
 	"sync"
 	"time"
@@ -21,13 +22,11 @@ import (
 	"tabraft/raft/lab/tool/unexported"
 )
 
-// explain prints the report of one run, which comes from a recorded replay if the flags allow one. It is printed last,
-// so that it is on the screen when the command ends.
+// explain prints the report of one run, which comes from a recorded replay if the flags allow one. The results of the
+// slower searches follow, so that the student can read the report meanwhile.
 func (o *labRunOptions) explain(ctx context.Context, report *builder.Report, dir string, stdout io.Writer) {
-	r, fault := *report.Shown(), ""
-	if report.Blame != nil {
-		fault = "  Fault:    " + strings.ReplaceAll(report.Blame.Text, "\n", "\n            ") + "\n"
-	}
+	run := report.Shown()
+	r := *run
 	fmt.Fprintf(stdout, "\nExplaining %s with seed %d", r.Test, r.Seed)
 	switch f := cmp.Or(r.Failure, r.Beyond); {
 	case o.race: // recording reads variables without locks, which -race would report
@@ -45,15 +44,44 @@ func (o *labRunOptions) explain(ctx context.Context, report *builder.Report, dir
 		if r.Output != "" {
 			fmt.Fprintf(stdout, "  Output of your code:\n%s\n", r.Output)
 		}
-		fmt.Fprint(stdout, r.Details(), r.Report(o.Replay(r.Result)), fault)
+		fmt.Fprint(stdout, r.Details())
+	}
+	fmt.Fprint(stdout, r.Report(o.Replay(r.Result)))
+	isUnwritten := r.Failure != nil && r.Failure.NotYet != nil
+	if o.canFindFault(ctx, run) && !isUnwritten {
+		wantsLine := cmp.Or(r.Failure, r.Beyond).FirstPlace() == nil
+		if blame := o.findFault(*run, wantsLine, stdout); blame != nil && ctx.Err() == nil {
+			fmt.Fprintf(stdout, "  Fault:    %s\n", strings.ReplaceAll(blame.Text, "\n", "\n            "))
+		}
+	}
+	if o.scanDelays != nil && run.Failure != nil && r.Failure != nil && r.Failure.MayNeedDelays && ctx.Err() == nil {
+		o.printDelayedLine(r, stdout)
+	}
+	if o.verbose {
 		return
 	}
-	fmt.Fprint(stdout, r.Report(o.Replay(r.Result)), fault)
 	fmt.Fprint(stdout, "  More:     -v adds the diagram, stacks, output and other findings.")
 	if !input.FindLink(dir, "work").Has("work") {
 		fmt.Fprint(stdout, " For a debugger: ", shell.Line("tabraft", "lab", "serve", dir))
 	}
 	fmt.Fprintln(stdout)
+}
+
+// canFindFault reports whether a run, which may be nil, calls for findFault. A data race's lines show who is at fault.
+func (o *labRunOptions) canFindFault(ctx context.Context, r *builder.Result) bool {
+	return o.findFault != nil && r != nil && r.Failure != nil && !r.HasRace() && ctx.Err() == nil
+}
+
+// printDelayedLine looks for the line whose delay fails a test, and prints what that adds to the failure's report.
+func (o *labRunOptions) printDelayedLine(r builder.Result, stdout io.Writer) {
+	f, before := r.Failure, r.Failure.Delays
+	o.scanDelays(r)
+	if f.Delays != before {
+		fmt.Fprintf(stdout, "  Delays:   %s\n", f.Delays)
+	}
+	if line := f.Delayed; line != nil {
+		fmt.Fprintf(stdout, "  Code: %s:%d, in %s\n", path.Base(line.File), line.Line, line.Func)
+	}
 }
 
 // blameField makes a lower-case field the diagnosis of a run, if it is the cause.

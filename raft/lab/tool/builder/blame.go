@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	// blameRuns is how many times Blame repeats a test on each of the two Rafts. explainRuns is how many times Explain
-	// runs the lab's version of a test.
-	blameRuns, explainRuns = 10, 3
+	// blameRuns is how many times Blame repeats a test on each of the two Rafts. alikeRuns is how many seeds FailAlike
+	// tries.
+	blameRuns, alikeRuns = 10, 3
 )
 
 // Blame finds out which component caused a failure, by repeating the test on the textbook Raft, which is known to be
@@ -63,25 +63,28 @@ func (p *Package) Blame(ctx context.Context, program string, failed Result, o Op
 		} else if b.Fault == runner.Unknown {
 			b.Text += " -count 100 shows how often it fails."
 		}
-	} else if b.Fault == runner.Unknown {
+	} else if b.Fault == runner.Unknown && textbooks.count(suite.Failed) > 0 {
 		b.Text += " -textbook shows those failures."
 	}
 	return b, nil
 }
 
-// Explain is like Blame, for a failure of a checkout's own test. That test cannot run on another Raft, so Explain runs
-// the lab's version of the test instead, which decides nothing unless it fails in the same way.
-func (p *Package) Explain(ctx context.Context, program string, failed Result, o Options) (*runner.Blame, error) {
-	o.Run, o.Seed, o.Count, o.Done = "^Test"+regexp.QuoteMeta(failed.Test)+"$", failed.Seed, explainRuns, nil
-	report, err := Run(ctx, program, o)
-	if err != nil {
-		return nil, err
+// FailAlike returns a run of the lab's version of a test that fails like a checkout's own test, or nil. The checkout's
+// test cannot run on another Raft, so Blame needs such a run.
+func FailAlike(ctx context.Context, program string, failed Result, o Options) (*Result, error) {
+	o.Run, o.Count, o.Done = "^Test"+regexp.QuoteMeta(failed.Test)+"$", 1, nil
+	for run := range uint64(alikeRuns) {
+		o.Seed = failed.Seed + run
+		report, err := Run(ctx, program, o)
+		if err != nil {
+			return nil, err
+		}
+		i := slices.IndexFunc(report.Results, func(r Result) bool { return runner.FailAlike(r.Failure, failed.Failure) })
+		if i >= 0 {
+			return &report.Results[i], nil
+		}
 	}
-	i := slices.IndexFunc(report.Results, func(r Result) bool { return runner.FailAlike(r.Failure, failed.Failure) })
-	if i < 0 {
-		return p.Undecided(failed, "the lab's version of this test does not fail in the same way"), nil
-	}
-	return p.Blame(ctx, program, report.Results[i], o)
+	return nil, nil
 }
 
 // Undecided returns the Blame for a failure that could not be repeated on the textbook Raft, or nil if the service has

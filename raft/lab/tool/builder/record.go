@@ -50,9 +50,6 @@ func (replay Replay) Record(ctx context.Context, r Result) Result {
 	if g.Harm == "" && strings.HasPrefix(f.Harm, suite.InAimedRun) {
 		g.Harm = f.Harm
 	}
-	if g.MayNeedDelays || f.Delayed != nil { // experiments were made with the run, and not with its replay
-		g.Delays, g.Delayed = cmp.Or(f.Delays, g.Delays), f.Delayed
-	}
 	again.CompareWithRun(r.Failure)
 	return again
 }
@@ -81,6 +78,8 @@ func (replay Replay) untilAlike(ctx context.Context, r Result) (Result, error) {
 			if fallback == nil && breaksDiagnosedRule(r, again) {
 				fallback = &again
 			}
+		case g.NotYet != nil && (g.Timeline == nil || g.Timeline.Recording == nil): // a note needs no lines
+			return again, nil
 		case g.Timeline == nil:
 			why = errors.New("the lab could not observe the replay's servers")
 		case g.Timeline.Recording == nil: // the replay may have failed later than the first run
@@ -124,6 +123,9 @@ func replayError(err error) error {
 	if built := (*BuildError)(nil); errors.As(err, &built) {
 		first, _, _ := strings.Cut(built.Lines, "\n")
 		return errors.New("the code does not compile with the recorder's calls in it: " + first)
+	}
+	if errors.Is(err, context.Canceled) {
+		return errors.New("the replay was interrupted")
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
 		return fmt.Errorf("the replay took longer than %v", ReplayLimit)

@@ -39,6 +39,9 @@ type Options struct {
 	Once func(ctx context.Context, test suite.Case, seed uint64) (Result, error)
 	// RaceCheck, if not nil, repeats each run that passes.
 	RaceCheck RaceCheck
+	// Started, if not nil, is called before each run, never concurrently with itself or with Done. Its parameters are
+	// the test's ID and the total number of runs.
+	Started func(test string, of int)
 	// Done, if not nil, is called after each run, never concurrently and in no particular order. Its parameters are the
 	// run's result, the number of finished runs, and the total number of runs.
 	Done func(r suite.Result, done, of int)
@@ -110,6 +113,11 @@ func Run(ctx context.Context, program string, o Options) (*Report, error) {
 	for range o.Parallel {
 		wg.Go(func() {
 			for t := range queue {
+				if o.Started != nil {
+					mu.Lock()
+					o.Started(t.test.ID(), report.Of)
+					mu.Unlock()
+				}
 				if r, err := o.runTask(ctx, program, t); err != nil {
 					stop(err)
 				} else {

@@ -24,7 +24,7 @@ func (j *job) blame(ctx context.Context) error {
 	if j.Points.Service == "" || j.Points.Course != nil {
 		return nil
 	}
-	if j.source.Raft == "" && j.Points.UseTextbook { // there is no other Raft to try
+	if j.source.Raft == "" { // only the service can be at fault
 		return nil
 	}
 	if j.Points.UseTextbook {
