@@ -30,3 +30,23 @@ func TestLogIsUnknownIfAnIndexAndTermHaveTwoCommands(t *testing.T) {
 		}
 	}
 }
+
+func TestVersionOfAPutIsNoRequestID(t *testing.T) {
+	type versioned struct{ Version int }
+	type numbered struct{ Version, Number int }
+	put := linearizability.Op{Kind: linearizability.PutVersion}
+	for requests, accused := range map[[2]any]bool{
+		{versioned{0}, versioned{1}}:     false,
+		{numbered{0, 1}, numbered{1, 2}}: true,
+	} {
+		r := NewRecorder(3)
+		r.calls = []*call{
+			{clerk: 1, op: 0, args: requests[0]},
+			{clerk: 1, op: 1, args: requests[1]},
+			{clerk: 2, op: 2, args: requests[0]},
+		}
+		if f := r.analyze([]linearizability.Op{put, put, put}).duplicateIDs(0); (f != nil) != accused {
+			t.Errorf("%T: %+v", requests[0], f)
+		}
+	}
+}

@@ -102,6 +102,13 @@ func without(all, some []leaf) []leaf {
 	return slices.DeleteFunc(slices.Clone(all), func(l leaf) bool { return slices.Contains(some, l) })
 }
 
+// requestID returns the fields that identify a request. The version of a Put is none of them, because different clients
+// rightly send the same one.
+func (l *analysis) requestID(c *call) string {
+	isVersion := func(field leaf) bool { return field.name == "Version" }
+	return describe(slices.DeleteFunc(identity(c.args, &l.ops[c.op]), isVersion))
+}
+
 // duplicateIDs finds another client that uses the same request ID as the client of an operation. It reports nothing
 // unless the requests of the operation's own client all have distinct IDs.
 func (l *analysis) duplicateIDs(op int) *rules.Finding {
@@ -111,7 +118,7 @@ func (l *analysis) duplicateIDs(op int) *rules.Finding {
 	clerk := l.callsOf[op][0].clerk
 	own, others := map[string]int{}, map[string]int{} // the operation for each request ID
 	for _, c := range l.calls {
-		name := describe(identity(c.args, &l.ops[c.op]))
+		name := l.requestID(c)
 		if l.ops[c.op].Kind == linearizability.Get || name == "" {
 			continue
 		}
@@ -124,7 +131,7 @@ func (l *analysis) duplicateIDs(op int) *rules.Finding {
 		}
 	}
 	for _, c := range l.calls {
-		name := describe(identity(c.args, &l.ops[c.op]))
+		name := l.requestID(c)
 		if other, taken := others[name]; taken && len(own) > 1 && own[name] == c.op && c.clerk == clerk {
 			return newFinding(DuplicateClientIDs, c.sent, -1, "Servers can only see the requests.",
 				"%s and %s both sent a request with %s; the requests were %v and %v",
