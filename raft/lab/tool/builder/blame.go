@@ -10,6 +10,7 @@ import (
 	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/harness/shell"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/lab/tool/toolchain"
 )
 
@@ -59,6 +60,7 @@ func (p *Package) Blame(ctx context.Context, program string, failed Result, o Op
 		}
 		b = BlameFromRuns(failed, textbooks.Results, own.count(suite.Failed), len(own.Results))
 		if b.Fault == runner.Raft {
+			AllowForSavedSnapshot(b, p.inModule())
 			b.Text += alone
 		} else if b.Fault == runner.Unknown {
 			b.Text += " -count 100 shows how often it fails."
@@ -107,6 +109,17 @@ func BlameFromRuns(failure Result, textbooks []Result, failed, of int) *runner.B
 		c.OnTextbook = append(c.OnTextbook, r.Failure)
 	}
 	return c.Blame()
+}
+
+// AllowForSavedSnapshot withdraws a Blame that runs have put on the Raft, if the service takes snapshots and never
+// reads one. The textbook Raft makes up for that, so the service may pass there and fail on a correct Raft.
+func AllowForSavedSnapshot(b *runner.Blame, service submission.Package) {
+	uses := func(name string) bool { return usesName(service, service.Raft, name) }
+	if b != nil && b.Fault == runner.Raft && uses("Snapshot") && !uses("ReadSnapshot") {
+		b.Fault = runner.Unknown
+		b.Text = "The service does not read its snapshot when it starts. It passes on a Raft that sends the saved " +
+			"snapshot on applyCh. If your Raft does not, call ReadSnapshot in the service; otherwise look at your Raft."
+	}
 }
 
 func (p *Package) howToTestAlone() string {

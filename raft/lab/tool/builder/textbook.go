@@ -117,7 +117,7 @@ func (p *Package) textbookEdits() []edit {
 	default:
 		edits = append(edits, declareTerm, setTerm)
 	}
-	if p.expectsSavedSnapshot() {
+	if !usesName(p.inModule(), p.textbookFolder(), "ReadSnapshot") {
 		edits = append(edits, sendSavedSnapshot)
 	}
 	return edits
@@ -132,7 +132,7 @@ func (p *Package) apiEdits() []edit {
 		if d.Folder == "" || path.Base(d.Path) != "raftapi" {
 			continue
 		}
-		added := slices.DeleteFunc(applyMsgFields(p.parse(d.Folder)), func(name string) bool {
+		added := slices.DeleteFunc(applyMsgFields(parseFolder(os.DirFS(p.Root), d.Folder)), func(name string) bool {
 			_, known := ofLab.FieldByName(name)
 			return known
 		})
@@ -150,9 +150,8 @@ func applyMsgFields(files []*ast.File) (names []string) {
 	return names
 }
 
-// expectsSavedSnapshot reports whether no package of the service reads the saved snapshot.
-func (p *Package) expectsSavedSnapshot() bool {
-	service, raft := p.inModule(), p.textbookFolder()
+// usesName reports whether any package of a service, apart from its Raft, uses a field or method of this name.
+func usesName(service submission.Package, raft, name string) bool {
 	folders := []string{service.Folder}
 	for _, d := range service.Dependencies {
 		if d.Folder != "" && d.Folder != raft {
@@ -160,23 +159,23 @@ func (p *Package) expectsSavedSnapshot() bool {
 		}
 	}
 	for _, folder := range folders {
-		for _, file := range p.parse(folder) {
+		for _, file := range parseFolder(service.Files, folder) {
 			for node := range ast.Preorder(file) {
-				if selector, ok := node.(*ast.SelectorExpr); ok && selector.Sel.Name == "ReadSnapshot" {
-					return false
+				if selector, ok := node.(*ast.SelectorExpr); ok && selector.Sel.Name == name {
+					return true
 				}
 			}
 		}
 	}
-	return true
+	return false
 }
 
 // inModule returns the package as it is in the module in which it is built.
 func (p *Package) inModule() submission.Package { return submission.At(os.DirFS(p.Root), p.folder()) }
 
-// parse returns the compiled files in a folder of that module. The compiler reports their errors.
-func (p *Package) parse(folder string) (files []*ast.File) {
-	sources, _ := submission.ReadSources(os.DirFS(p.Root), folder)
+// parseFolder returns the compiled files in a folder. The compiler reports their errors.
+func parseFolder(module fs.FS, folder string) (files []*ast.File) {
+	sources, _ := submission.ReadSources(module, folder)
 	for _, s := range sources {
 		if s.Compiled && !gofiles.IsTest(s.Name) {
 			file, _ := parser.ParseFile(token.NewFileSet(), s.Name, s.Text, parser.SkipObjectResolution)

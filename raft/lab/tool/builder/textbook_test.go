@@ -99,14 +99,18 @@ func TestTextbookNeedsNoRaftOfTheStudents(t *testing.T) {
 // The textbook makes up for this bug, which must not turn the blame on a correct Raft.
 func TestServiceThatForgetsItsSnapshotIsToldSo(t *testing.T) {
 	tier.Lab(t)
-	s := buildService(t, sample.Services(t, root).Replace(t, readsSnapshot, ""), "src/kvraft1/rsm", "Snapshot4C", false)
-	failed := s.run(t)
-	if failed.Failure == nil {
-		t.Fatal(failed.Text(""))
-	}
-	b, err := s.Blame(t.Context(), s.program, failed, s.options)
-	must.Succeed(t, err)
-	if b.Fault == runner.Raft || !strings.Contains(b.Text, "does not read its snapshot") {
-		t.Errorf("%+v", b)
+	files := sample.Services(t, root).Replace(t, readsSnapshot, "")
+	// The second test's failure is a missing key, and its report says nothing of a snapshot.
+	for folder, test := range map[string]string{"src/kvraft1/rsm": "Snapshot4C", "src/kvraft1": "SnapshotRecover4C"} {
+		s := buildService(t, files, folder, test, false)
+		failed := s.run(t)
+		if failed.Failure == nil {
+			t.Fatal(failed.Text(""))
+		}
+		b, err := s.Blame(t.Context(), s.program, failed, s.options)
+		must.Succeed(t, err)
+		if b.Fault == runner.Raft || !strings.Contains(b.Text, "does not read its snapshot") {
+			t.Errorf("%s: %+v", test, b)
+		}
 	}
 }
