@@ -30,6 +30,7 @@ jobs:
           - { name: mutants, command: make test-nightly GROUP=mutants }
           - { name: gaps, command: make test-nightly GROUP=gaps }
           - { name: lab, command: make test-nightly GROUP=lab }
+          - { name: lab-commands, command: make test-nightly GROUP=lab-commands }
           - { name: browsers, command: make test-nightly GROUP=browsers }
           - { name: browser-apps, command: make test-nightly GROUP=browser-apps }
           - { name: release, command: make test-nightly GROUP=release }
@@ -43,7 +44,7 @@ jobs:
         with:
           fetch-depth: 0
       - uses: ./.github/setup
-      - if: matrix.name == 'lab'
+      - if: matrix.name == 'lab-commands'
         uses: mamba-org/setup-micromamba@v2 # which installs PowerShell
       - run: make install-test-deps
       - run: ${{ matrix.command }}

@@ -36,9 +36,10 @@ var groups = []group{
 	{"mutants", func(t test) bool { return t.tier == "nightly" && isOfMutants(t) }, runUncached},
 	{"gaps", isOfGapSearch, runUncached},
 	{"lab", func(t test) bool {
-		hasOwnGroup := isOfMutants(t) || isOfGapSearch(t)
+		hasOwnGroup := isOfMutants(t) || isOfGapSearch(t) || isOfLabCommands(t)
 		return t.tier == "nightly" && isOfLab(t) && !hasOwnGroup || slices.Contains(longLabTests, t.name)
-	}, searchLab},
+	}, thenMake("test-pages", "RUN=class/simulation", "ROUNDS=30")},
+	{"lab-commands", func(t test) bool { return t.tier == "nightly" && isOfLabCommands(t) }, runLabCommands},
 	{"browsers", func(t test) bool { return isBrowserSearch(t) && !isOfApplication(t) }, searchBrowsers},
 	{"browser-apps", func(t test) bool { return isBrowserSearch(t) && isOfApplication(t) }, searchBrowsers},
 	{"release", isOfRelease, installAndDeploy},
@@ -79,8 +80,11 @@ var (
 	}
 )
 
-func isOfLab(t test) bool {
-	return strings.HasPrefix(t.file, "raft/lab/") || t.module == "." && strings.HasPrefix(t.file, "www/")
+func isOfLab(t test) bool { return strings.HasPrefix(t.file, "raft/lab/") || isOfLabCommands(t) }
+
+// isOfLabCommands reports whether a test is of the grader, of the command line, or of the commands in the manual.
+func isOfLabCommands(t test) bool {
+	return path.Dir(t.file) == "raft/lab/tool/grade" || t.module == "." && strings.HasPrefix(t.file, "www/")
 }
 
 func isRepeatedInOtherBuilds(t test) bool {
@@ -143,14 +147,14 @@ func thenMake(args ...string) func(*testRun, []test) error {
 	}
 }
 
-func searchLab(r *testRun, tests []test) error {
+func runLabCommands(r *testRun, tests []test) error {
 	// The manual's tests compile the command, whose grader copies pages of the site into its results.
 	if slices.ContainsFunc(tests, isOfManual) {
 		if err := r.build(r.anySite()); err != nil {
 			return err
 		}
 	}
-	return thenMake("test-pages", "RUN=class/simulation", "ROUNDS=30")(r, tests)
+	return runUncached(r, tests)
 }
 
 func searchBrowsers(r *testRun, tests []test) error {
