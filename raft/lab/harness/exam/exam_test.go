@@ -129,7 +129,7 @@ func replyTo(s *rules.Timeline, q Question, method string) string {
 	case method == "AppendEntries":
 		return "No: its entry at prevLogIndex has another term."
 	case me.term == asked["term"] && me.votedFor != nobody:
-		return "No: it has voted for another server in the candidate's term."
+		return "No: it has voted for a different candidate in that term."
 	}
 	return "No: its own log is more up-to-date."
 }

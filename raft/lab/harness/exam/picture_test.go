@@ -31,7 +31,7 @@ var solvers = map[string]func(t *testing.T, q Question) string{
 		case s.term() > number(m, "term"):
 			return "No: it is already in a later term."
 		case s.term() == number(m, "term") && vote != nil && vote != m["from"]:
-			return "No: it has voted for another server in the candidate's term."
+			return "No: it has voted for a different candidate in that term."
 		case lastTerm > number(m, "indexTerm") || lastTerm == number(m, "indexTerm") && len(s.log) > number(m, "index"):
 			return "No: its own log is more up-to-date."
 		}

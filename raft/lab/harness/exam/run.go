@@ -2,6 +2,7 @@ package exam
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"tabraft/raft/lab/harness/rules"
@@ -31,7 +32,7 @@ type server struct {
 const nobody = -1
 
 func newRun(timeline *rules.Timeline) *run {
-	r := &run{Timeline: timeline, trusted: len(timeline.Events)}
+	r := &run{Timeline: withVolatileCommits(timeline), trusted: len(timeline.Events)}
 	now := make([]server, len(timeline.Servers))
 	for i := range now {
 		now[i] = server{up: true, votedFor: nobody}
@@ -42,6 +43,19 @@ func newRun(timeline *rules.Timeline) *run {
 	}
 	r.before = append(r.before, now)
 	return r
+}
+
+// withVolatileCommits returns a timeline in which a restart resets commitIndex and lastApplied, as in Figure 2. The
+// lab's timelines keep them, to show what a server has ever applied.
+func withVolatileCommits(timeline *rules.Timeline) *rules.Timeline {
+	events := slices.Clone(timeline.Events)
+	for i, e := range events {
+		if e["up"] == true {
+			events[i] = maps.Clone(e)
+			events[i]["commitIndex"], events[i]["lastApplied"] = 0, 0
+		}
+	}
+	return &rules.Timeline{Servers: timeline.Servers, Events: events}
 }
 
 // step applies event i to the servers' states in now. It reads only the events from which the page draws its table of
@@ -101,7 +115,8 @@ func (s *server) termAt(index int) int {
 }
 
 // timelineUntil returns the timeline of the run's events before index place. For readability it omits accepted
-// heartbeats and messages that never arrive, unless the last event sends them.
+// heartbeats and messages that never arrive, unless the last event sends them. It also omits the notes that the
+// student's code has made, which may reveal an answer.
 func (r *run) timelineUntil(place int) *rules.Timeline {
 	timeline := &rules.Timeline{Servers: r.Servers}
 	arrives, refused, hidden := map[uint64]bool{}, map[uint64]bool{}, map[uint64]bool{}
@@ -119,7 +134,7 @@ func (r *run) timelineUntil(place int) *rules.Timeline {
 		if e["kind"] == "sent" && i < place-1 {
 			hidden[message] = !arrives[message] || isHeartbeat(e) && !refused[message]
 		}
-		if !isMessage || !hidden[message] {
+		if isHidden := isMessage && hidden[message] || e["by"] == "raft"; !isHidden {
 			timeline.Events = append(timeline.Events, e)
 		}
 		timeline.End, _ = e["at"].(float64)

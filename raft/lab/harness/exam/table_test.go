@@ -1,9 +1,13 @@
 package exam
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/labrpc"
+	"tabraft/raft/lab/tester"
 	"tabraft/raft/lab/textbook"
 )
 
@@ -65,5 +69,37 @@ func TestNoQuestionShowsALeaderThatLacksItsOwnEntries(t *testing.T) {
 	}
 	if asked == 0 {
 		t.Error("there is no question about the first election")
+	}
+}
+
+func TestRestartedServerHasLostItsCommitIndex(t *testing.T) {
+	restarts := 0
+	for _, timeline := range runScenes(t, textbook.Make, 1) {
+		r := newRun(timeline)
+		for i, e := range timeline.Events {
+			if id := number(e, "server"); e["up"] == true && r.before[i][id].applied > 0 {
+				restarts++
+				shown := replayDiagram(Question{Timeline: r.timelineUntil(i + 1)})[id].fields
+				if r.before[i+1][id].applied != 0 || shown["commitIndex"] != 0 {
+					t.Errorf("after its restart, S%d has %v", id, shown)
+				}
+			}
+		}
+	}
+	if restarts == 0 {
+		t.Error("no server restarts after a commit")
+	}
+}
+
+// A note such as "starting the election for term 4" would give the answer away.
+func TestQuestionShowsNoNoteOfTheStudentsCode(t *testing.T) {
+	annotated := func(e []*labrpc.ClientEnd, me int, p *tester.Persister, ch chan textbook.ApplyMsg) *textbook.Raft {
+		tester.Annotate("Server 0", "my note", "")
+		return textbook.Make(e, me, p, ch)
+	}
+	hasNote := func(timeline *rules.Timeline) bool { return strings.Contains(fmt.Sprint(timeline.Events), "my note") }
+	timeline := runScenes(t, annotated, 1)[0]
+	if shown := newRun(timeline).timelineUntil(len(timeline.Events)); !hasNote(timeline) || hasNote(shown) {
+		t.Errorf("the run has the note: %t; the question has it: %t", hasNote(timeline), hasNote(shown))
 	}
 }

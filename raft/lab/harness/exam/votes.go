@@ -49,7 +49,7 @@ func askVoteReply(r *run) (all []Question) {
 		q, ok := question(v.arrived+1, text, why,
 			choice{"Yes.", !isLater && !hasVoted && !isNewer},
 			choice{"No: it is already in a later term.", isLater},
-			choice{"No: it has voted for another server in the candidate's term.", hasVoted},
+			choice{"No: it has voted for a different candidate in that term.", hasVoted},
 			choice{"No: its own log is more up-to-date.", isNewer})
 		if ok && (q.Right == 0) == v.yes {
 			all = append(all, q)
@@ -84,7 +84,7 @@ func askDecidingVote(r *run) (all []Question) {
 		for k, voter := range voters {
 			names = append(names, name(voter))
 			text := fmt.Sprintf(
-				"%s is a candidate in term %d, and has received a vote from %s. Does it become leader now?",
+				"%s is a candidate in term %d, and has so far received a vote only from %s. Does it become leader now?",
 				name(id), term, strings.Join(names, " and from "))
 			why := fmt.Sprintf("A majority is %d of %d. With its own vote, %s has %d.", need+1, len(r.Servers),
 				name(id), k+2)
