@@ -132,6 +132,36 @@ const failingClass = `((kinds) => {
 	return at;
 })`
 
+func TestQuizThatIsHandedInWithoutTheTeacherOutlastsTheNextStudent(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	s := startServer(t)
+	desk, computer := startBrowser(t, browserOptions{}), startBrowser(t, browserOptions{})
+	teacher, link := desk.openClass(s.url)
+	ana := computer.open(link)
+	ana.clickText(".class-name input", "")
+	ana.press("Ana" + kb.Enter)
+	waitRows(t, teacher, "Ana")
+	pressInClass(t, teacher, "Start a 10-minute quiz")
+	waitText(t, ana, ".clock", "left", loadTimeout)
+	teacher.close()
+	waitText(t, ana, "class-status", "teacher away", spreadTimeout)
+	ana.click(".choices button")
+	ana.click(".steps li:last-child button")
+	ana.clickText(".actions button", "Hand in")
+	waitText(t, ana, ".handed-in", "keep this page open", spreadTimeout)
+	ana.close()
+
+	next := computer.open(link)
+	next.clickText(".class-identity button", "I am someone else")
+	next.clickText(".class-identity button", "Start afresh")
+	next.clickText(".class-name button", "Keep")
+	teacher = desk.open(s.url + "class/")
+	waitText(t, teacher, ".results", "1 of 2 submitted", loadTimeout)
+	waitTrue(t, next, "Ana's key and result to leave this browser", spreadTimeout,
+		`JSON.parse(localStorage["tabraft.class." + localStorage["tabraft.class"]]).unsent.length === 0`)
+}
+
 // When 20 of 30 students fail at once, the board ends on a laptop's first screen, with rows below the cards.
 func TestBoardFitsALaptopWhenManyFail(t *testing.T) {
 	tier.Browser(t)

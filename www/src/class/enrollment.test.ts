@@ -114,3 +114,25 @@ test("a link from a student's other device says who they are", () => {
   identify(code, "afresh");
   assert.deepEqual([readKey(secretIn(code)), progress().lessons], [zed, []]);
 });
+
+test("a quiz result is kept through any change of student, until the teacher has it", () => {
+  const unsent = () => memberOf(code).membership!.unsent!.map(({ secret }) => secret);
+  memberOf(code).recordProgress({ exam: "her result" });
+  for (const who of ["afresh", "new"] as const) {
+    joinClass(teacher);
+    identify(code, who);
+    assert.deepEqual(unsent(), [ana]);
+  }
+  const third = secretIn(code)!;
+  memberOf(code).recordProgress({ exam: "his result" });
+  joinClass(teacher, keysOf().secretKey); // a link from a fourth student's other device
+  identify(code, "afresh");
+  assert.deepEqual(unsent(), [ana, third]);
+
+  memberOf(code).forgetUnsent(ana);
+  memberOf(code).recordProgress({ exam: "a delivered result" });
+  memberOf(code).receive({ said: {}, at: Date.now() });
+  joinClass(teacher);
+  identify(code, "afresh");
+  assert.deepEqual(unsent(), [third]);
+});

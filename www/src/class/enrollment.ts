@@ -10,7 +10,7 @@ import { forgetAnswers, startAfresh } from "../ui/progress";
 import { codeOf, idOf, keysOf } from "./crypto";
 import { classKey } from "./entry";
 import { getValue } from "./facts";
-import { Member, newMembership, type Membership } from "./member";
+import { Member, newMembership, type Earlier, type Membership } from "./member";
 
 /** The localStorage key of the name of the student who left last, for when the next one joins another class. */
 const leaverKey = `${classKey}.left`;
@@ -32,7 +32,7 @@ export function joinClass(teacher: Uint8Array, secret?: Uint8Array): void {
   const code = codeOf(teacher);
   const stored = read(code);
   if (secret || !stored.secret) {
-    const membership = membershipFor(toLink(teacher), secret);
+    const membership = membershipFor(toLink(teacher), stored, secret);
     const previous = stored.previous || lastStudent(stored);
     write(code, { ...membership, previous: membership.secret === stored.secret ? "" : previous });
   } else if (!stored.previous) {
@@ -48,10 +48,17 @@ function lastStudent(stored: Partial<Membership>): string {
   return remembered(leaverKey) ?? nameOf(stored);
 }
 
-function membershipFor(teacher: string, secret?: Uint8Array): Membership {
+/** Returns a new membership, which takes the place of `replaced`. */
+function membershipFor(teacher: string, replaced: Partial<Membership>, secret?: Uint8Array): Membership {
   const { publicKey, secretKey } = keysOf(secret);
+  const membership = newMembership(teacher, toLink(secretKey), idOf(publicKey));
   // A student's second device gets the name from the teacher.
-  return { ...newMembership(teacher, toLink(secretKey), idOf(publicKey)), unnamed: !secret };
+  return { ...membership, unnamed: !secret, unsent: unsentOf(replaced) };
+}
+
+/** Returns the students of a membership, its own included, whose quiz results the teacher lacks. */
+function unsentOf({ secret, facts = {}, delivered = "", unsent = [] }: Partial<Membership>): Earlier[] {
+  return secret && getValue(facts, "exam") !== delivered ? [...unsent, { secret, facts }] : unsent;
 }
 
 /** Returns the membership of a student who may have left. If they return, they go to the class's activity again. */
@@ -83,5 +90,5 @@ export function identify(code: string, who: Identity): void {
   forgetExam();
   if (who === "afresh") startAfresh(previous);
   // If the previous student was in another class, or the link named a student, the membership is not theirs anyway.
-  write(code, nameOf(stored) === previous ? membershipFor(stored.key!) : stored);
+  write(code, nameOf(stored) === previous ? membershipFor(stored.key!, stored) : stored);
 }

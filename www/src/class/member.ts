@@ -38,7 +38,13 @@ export interface Membership {
   unnamed?: boolean;
   /** The name of the last student, until whoever has arrived says who they are: see enrollment.ts. */
   previous?: string;
+  /** The student's quiz result at the time of the teacher's last message. */
+  delivered?: string;
+  /** The earlier students at this computer whose quiz results have not reached the teacher: see unsent.ts. */
+  unsent?: Earlier[];
 }
+
+export type Earlier = Pick<Membership, "secret" | "facts">;
 
 /** A message from a student to the teacher. It always contains the student's whole state. */
 export interface StudentMessage {
@@ -241,13 +247,19 @@ export class Member {
       const tells = getValue(this.said, "tells"),
         exam = getValue(this.said, "exam"),
         seat = Number.isSafeInteger(message.seat) ? Math.abs(message.seat!) : (kept.seat ?? 0);
+      const delivered = getValue(facts, "exam");
       const same =
         facts === kept.facts && tells === (kept.tells ?? "") && exam === (kept.exam ?? "") && seat === (kept.seat ?? 0);
-      return same && Math.abs(ahead - (kept.ahead ?? Infinity)) < 1000
+      return same && delivered === (kept.delivered ?? "") && Math.abs(ahead - (kept.ahead ?? Infinity)) < 1000
         ? kept
-        : { ...kept, facts, ahead, tells, exam, seat };
+        : { ...kept, facts, ahead, tells, exam, seat, delivered };
     });
     return message;
+  }
+
+  /** Records that the teacher has received the result of the earlier student with this key. */
+  forgetUnsent(secret: string): void {
+    this.#change((kept) => ({ ...kept, unsent: kept.unsent?.filter((earlier) => earlier.secret !== secret) ?? [] }));
   }
 
   /** Returns the destination of a new navigation command. Only one of the browser's tabs gets each command. */

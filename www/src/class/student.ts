@@ -23,6 +23,7 @@ import { normalizeName } from "./names";
 import { newIncarnation, type Peer } from "./peer";
 import { formatCode, idOf, keysOf, Cipher, roomOf, readKey, withSender } from "./crypto";
 import { Signaling } from "./signaling";
+import { deliverUnsent } from "./unsent";
 
 /** The maximum length of a compressed run that fits into one message. */
 const maxRunLength = 32_000;
@@ -97,6 +98,7 @@ function start(code: string): void {
     status.showDamagedLink();
     return;
   }
+  deliverUnsent(code, key, member);
   const { publicKey } = keysOf(secret),
     id = idOf(publicKey),
     { token, teacher } = roomOf(code),

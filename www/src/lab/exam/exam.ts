@@ -232,8 +232,11 @@ class Exam {
         ...(open > 0 && last ? [h("span", { class: "soft" }, `${open} unanswered`)] : []),
       ];
     }
-    if (!this.#showsAllSolutions)
-      return [h("p", { class: "handed-in", tabindex: -1 }, "Handed in. The solutions appear when the time is up.")];
+    if (!this.#showsAllSolutions) {
+      const unsent = h("b", { class: "unsent" }, " Your teacher cannot be reached now, so keep this page open.");
+      const text = "Handed in. The solutions appear when the time is up.";
+      return [h("p", { class: "handed-in", tabindex: -1 }, text, unsent)];
+    }
     return [
       ...(last ? [] : [next]),
       button("New questions", () => void this.#loadNewExam(), { class: last ? "primary" : "" }),

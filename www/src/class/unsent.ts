@@ -1,0 +1,35 @@
+// Delivers the quiz results that earlier students at this computer have left, because the teacher's page was closed.
+
+import { signalAddress } from "../ui/site";
+import { Cipher, idOf, keysOf, readKey, roomOf, withSender } from "./crypto";
+import type { Member, StudentMessage } from "./member";
+import { newIncarnation, type Peer } from "./peer";
+import { Signaling } from "./signaling";
+
+/** Connects as each of those students, until the teacher has answered. `teacherKey` is the teacher's public key. */
+export function deliverUnsent(code: string, teacherKey: Uint8Array, member: Member): void {
+  const { token, teacher } = roomOf(code);
+  const isTeacher = (peer: Peer) => peer.kind === "teacher" && peer.id === teacher;
+  for (const { secret, facts } of member.membership?.unsent ?? []) {
+    const { publicKey, secretKey } = keysOf(readKey(secret)),
+      cipher = new Cipher(secretKey, teacherKey),
+      message: StudentMessage = { told: facts };
+    const send = () => signaling.send(teacher, () => withSender(publicKey, cipher.encrypt(message)));
+    const signaling: Signaling = new Signaling(
+      signalAddress(),
+      token,
+      { id: idOf(publicKey), incarnation: newIncarnation(), kind: "student" },
+      {
+        welcome: (peers) => peers.some(isTeacher) && send(),
+        joined: (peer) => isTeacher(peer) && send(),
+        signal: (_, payload) => {
+          if (!cipher.decrypt(payload)) return;
+          member.forgetUnsent(secret);
+          signaling.end();
+        },
+        left: () => undefined,
+        lost: () => undefined,
+      },
+    );
+  }
+}
