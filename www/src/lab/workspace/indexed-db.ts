@@ -47,3 +47,11 @@ export class Database {
     });
   }
 }
+
+/** Says why the storage has failed. */
+export function causeOf(error: unknown): string {
+  if (error instanceof DOMException && error.name === "QuotaExceededError") return "its storage or the disk is full";
+  // Firefox reports a full disk in this way.
+  if (error instanceof DOMException && error.name === "AbortError") return "a write failed, perhaps on a full disk";
+  return error instanceof NewerData ? error.message : String(error);
+}

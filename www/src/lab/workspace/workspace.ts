@@ -10,7 +10,7 @@ import { freshStart, noteCodeSetAside } from "../../ui/progress";
 import { packagesImportedBy, serviceIn } from "../compile/packages";
 import { showChanges } from "../editor/changes";
 import type { CodeEditor } from "../editor/code-editor";
-import { NewerData } from "./indexed-db";
+import { causeOf, NewerData } from "./indexed-db";
 import { folderOf } from "./file-names";
 import { follow } from "./follow";
 import { showIntroduction } from "../gaps/introduction";
@@ -58,12 +58,6 @@ interface Folder {
 /** Reports whether this page displays a folder served by `tabraft lab serve`. */
 export function showsFolder(): boolean {
   return location.search === "?folder";
-}
-
-/** Says why the storage has failed. */
-function causeOf(error: unknown): string {
-  if (error instanceof DOMException && error.name === "QuotaExceededError") return "its storage or the disk is full";
-  return error instanceof NewerData ? error.message : String(error);
 }
 
 export class Workspace {
