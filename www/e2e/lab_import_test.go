@@ -53,11 +53,16 @@ func TestLabHandlesCommonEditingHabits(t *testing.T) {
 	waitTrue(t, tb, "the question to end", loadTimeout, `document.querySelector(".notice-line").hidden`)
 	tb.writeFiles("kvraft/", map[string]string{"server.go": "package kvraft // my work\n"})
 	course := strings.NewReplacer(`"tabraft/raft/lab/labrpc"`, `"6.5840/labrpc"`, "pause()", "").Replace(string(raft))
+	var notice string
 	tb.eval(fmt.Sprintf(`(() => {
 		const data = new DataTransfer();
 		data.items.add(new File([%q], "raft.go"));
 		document.dispatchEvent(new DragEvent("drop", { dataTransfer: data }));
-	})()`, course), nil)
+		return document.querySelector(".notice-line").innerText;
+	})()`, course), &notice)
+	if !strings.Contains(notice, "Opening raft.go") {
+		t.Errorf("during the import, the notice is %q", notice)
+	}
 	waitText(t, tb, ".notice-line", "raft.go is a complete Raft", loadTimeout)
 	tb.labPress(".notice-line", "Replace the other files")
 	waitText(t, tb, ".notice-line", "This is raft.go. Your previous work is under File", loadTimeout)

@@ -105,8 +105,8 @@ func TestImportNamesEachPartThatItLeavesOut(t *testing.T) {
 		named := slices.DeleteFunc(strings.Fields(strings.Join(w.Advice, " ")), func(word string) bool {
 			return !strings.HasPrefix(word, "src/")
 		})
-		if strings.Join(named, " ") != want {
-			t.Errorf("%q, want notes about %s", w.Advice, want)
+		if strings.Join(named, " ") != want || len(w.Advice) != 1 {
+			t.Errorf("%q, want one note about %s", w.Advice, want)
 		}
 	}
 	if forPage.Folders["kvraft"] != "src/kvraft" {

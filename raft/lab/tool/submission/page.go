@@ -6,6 +6,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 
 	"tabraft/raft/lab/harness/course"
 )
@@ -87,12 +88,19 @@ func (f Found) servicesAmong(others []Package) []Package {
 	return slices.Collect(maps.Values(byKind))
 }
 
-// adviseOfOmitted adds a note for each of the packages that the Work does not have.
+// adviseOfOmitted adds a note about the packages that the Work does not have.
 func (f Found) adviseOfOmitted(w *Work, others []Package) {
+	var omitted []string
 	for _, p := range others {
 		if !slices.Contains(slices.Collect(maps.Values(w.Folders)), p.Folder) {
-			w.Advice = append(w.Advice, fmt.Sprintf("The service in %s was not imported. Give that folder to "+
-				"tabraft lab run or to tabraft lab new -from.", f.PathTo(p)))
+			omitted = append(omitted, f.PathTo(p))
 		}
+	}
+	note := "The service in %s was not imported. Give that folder to tabraft lab run or to tabraft lab new -from."
+	if len(omitted) > 1 {
+		note = "The services in %s were not imported. Give such a folder to tabraft lab run or to tabraft lab new -from."
+	}
+	if len(omitted) > 0 {
+		w.Advice = append(w.Advice, fmt.Sprintf(note, strings.Join(omitted, " and ")))
 	}
 }

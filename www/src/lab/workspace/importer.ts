@@ -44,6 +44,7 @@ export class Importer {
     if (this.workspace.folder)
       return this.workspace.say(`Copy the files to ${this.workspace.folder}, which this page shows.`, true);
     const { name } = folders[0] ?? items[0]!;
+    this.workspace.say(`Opening ${name}…`);
     try {
       if (folders.length > 0 && items.length > 1) throw new Error("a folder must be dropped alone");
       const files = folders.length > 0 ? await sourcesIn(folders) : items.map((file) => ({ name: file.name, file }));
