@@ -44,4 +44,13 @@ func TestLabOnSmallScreens(t *testing.T) {
 	tb.labPress(".gaps", "1")
 	tb.press("typed")
 	waitTrue(t, tb, "the text in the gap", spreadTimeout, `lab.save().includes("grant := typed")`)
+
+	// This wrong answer passes the first test, whose tick must not be all that is in view.
+	tb.view(683, 768, "light")
+	tb.eval(`lab.files().forEach(({ name, text }) => lab.write(name, text.replace(":= typed", ":= true")))`, nil)
+	tb.labPress(".start", "Check gap 1")
+	waitTrue(t, tb, "the verdict beside the button", labBuildTimeout, `(() => {
+		const summary = document.querySelector(".start .summary"), { width, bottom } = summary.getBoundingClientRect();
+		return summary.textContent.includes("cases fail") && width > 100 && bottom < innerHeight;
+	})()`)
 }
