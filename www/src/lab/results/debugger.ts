@@ -227,8 +227,8 @@ export class Debugger {
     }
     const { line, code } = this.#stepper.position ?? {};
     const now = step.ran.some((ran) => ran.step === line?.step) ? line : undefined;
-    const after = now ? `, after line ${code!.line}` : "";
-    say(this.#stateTitle, `${timeline.recording ? "Your variables" : "Servers"} at ${seconds(step.at)}${after}`);
+    const where = now ? `, line ${code!.line}` : "";
+    say(this.#stateTitle, `${timeline.recording ? "Your variables" : "Servers"} at ${seconds(step.at)}${where}`);
     this.#shards.draw(timeline.shards, step.at);
     this.#shardsNote.hidden = this.#shards.element.hidden;
     // A service's test shows the Raft's state only beside the Raft's code.
