@@ -130,8 +130,7 @@ func TestReportNamesAnEmptyMethod(t *testing.T) {
 	} {
 		root := emptied(t, "src/"+c.folder+"/"+c.file, c.method, c.body).Write(t)
 		out := runService(t, root, c.folder, "-builtin", "-run", c.test)
-		wantInOrder(t, out, "Note:     this method was called, and it only returns: ",
-			")."+c.method+" at "+filepath.Base(c.file))
+		wantInOrder(t, out, "Note: ", ")."+c.method+" at "+filepath.Base(c.file), " was called, and it only returns")
 		wantNone(t, out, "Code:")
 	}
 }

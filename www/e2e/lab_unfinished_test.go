@@ -74,3 +74,19 @@ func TestLabHelpsWithAnUnfinishedRaft(t *testing.T) {
 	tb.labPress("dialog.versions", "Restore")
 	waitTrue(t, tb, "yesterday's code", loadTimeout, `lab.save() === yesterday`)
 }
+
+func TestPageNamesAnEmptyMethodOfAService(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
+	tb.writeRaft("", "", "")
+	const head = "PutAppend(key, value, op string) {"
+	tb.writeFiles("kvraft/", goFiles(t, "../../raft/lab/service/kvraft"), "tabraft/raft/lab/textbook", "myraft",
+		head, head+"\n}\n\nfunc (ck *Clerk) unused(key, value, op string) {")
+	tb.labPress(".chapters", "Database")
+	must.Succeed(t, tb.evalWithin(labBuildTimeout, `lab.run("Basic4A", 3000003).then(() => 0)`, nil))
+	note := waitText(t, tb, "#test-Basic4A .course", "was called, and it only returns", labBuildTimeout)
+	if !strings.Contains(note, "(*Clerk).PutAppend at client.go:") {
+		t.Errorf("the report is %q", note)
+	}
+}

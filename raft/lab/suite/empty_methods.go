@@ -39,9 +39,9 @@ func (f *Failure) NoteEmptyMethods() {
 	case 0:
 		return
 	case 1:
-		f.NotYet = &rules.NotYet{Text: "this method was called, and it only returns: " + names[0]}
+		f.NotYet = &rules.NotYet{Text: names[0] + " was called, and it only returns"}
 	default:
-		f.NotYet = &rules.NotYet{Text: "these methods were called, and they only return: " + strings.Join(names, ", ")}
+		f.NotYet = &rules.NotYet{Text: strings.Join(names, " and ") + " were called, and they only return"}
 	}
 	f.removeInnocentLines()
 }
