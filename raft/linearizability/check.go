@@ -19,6 +19,8 @@ type Verdict struct {
 	Ops []int
 	// Last is the index of the operation whose result first made the history non-linearizable.
 	Last int
+	// Twice is the index of an Append whose value Last has read twice, if that explains the violation.
+	Twice *int
 	// Text describes the violation in one sentence. It is empty if OK is set.
 	Text string
 }
@@ -171,7 +173,12 @@ func (k *keyHistory) counterexample(position int) Verdict {
 			v.Ops = append(v.Ops, k.index[i])
 		}
 	}
-	v.Text = k.describe(ops, k.returns[last])
+	z := &k.items[k.returns[last]]
+	if y := k.duplicatedAppend(z); y >= 0 {
+		v.Twice, v.Text = &k.index[y], describeDuplicate(z, &k.items[y])
+	} else {
+		v.Text = k.describe(ops, k.returns[last])
+	}
 	return v
 }
 

@@ -245,6 +245,9 @@ func TestViolationIsDescribedInOneSentence(t *testing.T) {
 			"Client 1 read key x without a after it had appended a."},
 		{new(historyBuilder).append(1, "a").append(2, "b").get(3, "aab"),
 			"Client 3 read key x with a twice, but client 1 had appended it only once."},
+		// The course's tests empty a key between their rounds, and then append the same values again.
+		{new(historyBuilder).append(1, "a").append(1, "b").put(1, "").append(1, "a").get(1, "aa"),
+			"Client 1 read key x with a twice, but it had appended it only once."},
 		{new(historyBuilder).append(1, "a").append(2, "b").get(3, "ab").get(1, "a"),
 			"Client 1 read key x without b after client 2 had appended b."},
 		{new(historyBuilder).putVersion(1, "a", 0, OK).putVersion(2, "b", 0, OK),
@@ -279,6 +282,13 @@ func TestMinimizingADuplicatedAppendIsFast(t *testing.T) {
 	if len(v.Ops) != 1 ||
 		v.Text != `Client 0 read key x with "x 10 24 y" twice, but client 10 had appended it only once.` {
 		t.Errorf("%d operations: %s", len(v.Ops), v.Text)
+	}
+}
+
+func TestLostPutIsNoDuplicatedAppend(t *testing.T) {
+	v := Check(new(historyBuilder).append(1, "a").append(1, "b").put(1, "").append(1, "a").get(1, "aba").ops)
+	if v.OK || v.Twice != nil {
+		t.Errorf("%+v", v)
 	}
 }
 

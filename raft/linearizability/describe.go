@@ -28,9 +28,6 @@ func (k *keyHistory) describe(ops []int, last int) string {
 		return text
 	}
 	if len(ops) == 1 {
-		if y := k.duplicatedAppend(z); y != nil {
-			return describeDuplicate(z, y)
-		}
 		return fmt.Sprintf("%s, %s.", capitalize(z.clause(z, false)), z.whyImpossible(k))
 	}
 	for _, y := range before {
@@ -98,20 +95,36 @@ func describeDuplicate(read, y *item) string {
 		capitalize(read.clientName(read)), read.Key, abbreviate(y.Value), y.clientName(read))
 }
 
-// duplicatedAppend returns the first append whose value a read contains more than once, although no other write has
-// that value.
-func (k *keyHistory) duplicatedAppend(read *item) *item {
-	for i := range k.items {
-		y := &k.items[i]
-		if y.Kind != Append || y.Value == "" || y.call > read.ret || strings.Count(read.Got, y.Value) < 2 {
-			continue
-		}
-		has := func(o item) bool { return o.Op != y.Op && o.call < read.ret && strings.Contains(o.Value, y.Value) }
-		if !slices.ContainsFunc(k.items, has) {
-			return y
+// duplicatedAppend returns the first append whose value a read contains more than once, although no other write can
+// have put it there, or -1.
+func (k *keyHistory) duplicatedAppend(read *item) int {
+	replaced := -1 // the writes that returned before this position are overwritten when the read begins
+	for _, it := range k.items {
+		if it.Kind == Put && it.ret < read.call {
+			replaced = max(replaced, it.call)
 		}
 	}
-	return nil
+	writesOf := func(value string) (n int) {
+		for _, it := range k.items {
+			if it.ret > replaced && it.call < read.ret && strings.Contains(it.Value, value) {
+				n++
+			}
+		}
+		return n
+	}
+	found := -1
+	for i, y := range k.items {
+		if y.Kind != Append || y.Value == "" || y.call > read.ret {
+			continue
+		}
+		switch copies := strings.Count(read.Got, y.Value); {
+		case y.ret < replaced && copies > 0 && writesOf(y.Value) == 0:
+			return -1 // the Put was lost, which can explain a second copy too
+		case y.ret > replaced && copies > 1 && found < 0 && writesOf(y.Value) == 1:
+			found = i
+		}
+	}
+	return found
 }
 
 // whyImpossible explains a result that is wrong regardless of the other operations' order.

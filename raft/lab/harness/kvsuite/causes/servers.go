@@ -198,6 +198,9 @@ func (l *analysis) contradiction(verdict linearizability.Verdict) *rules.Finding
 func (l *analysis) wrongValue(
 	v linearizability.Verdict, twice, lost func(write, read int) *rules.Finding,
 ) *rules.Finding {
+	if v.Twice != nil {
+		return twice(*v.Twice, v.Last)
+	}
 	z := &l.ops[v.Last]
 	for op := range l.ops {
 		if o := &l.ops[op]; o.Key == z.Key && o.Kind == linearizability.Append && o.Value != "" &&
