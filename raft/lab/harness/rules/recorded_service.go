@@ -20,6 +20,8 @@ func (r *Recording) explainService(events []TimelineEvent, cause *Finding, retur
 		q.addUnanswered(q.server(cause.Server), cause.Request)
 		if cause.Read != nil {
 			q.addRead(q.server(cause.Server), cause)
+		} else if cause.Written != "" {
+			q.addSecondCopy(q.server(cause.Server), cause.Written)
 		}
 		if len(q.chain) == 0 {
 			q.addHandling(q.server(cause.Server), cause.Written)

@@ -47,6 +47,24 @@ func (q *chainBuilder) addRead(server *record.Server, cause *Finding) {
 	}
 }
 
+// addSecondCopy adds the first line at which a server stored a value that contains a text twice, if there is one.
+func (q *chainBuilder) addSecondCopy(server *record.Server, text string) {
+	hasTwice := func(part string) bool { return strings.Count(part, text) > 1 }
+	storesTwice := func(v *record.Value) bool {
+		return isStore(v.Variable) && v.IsWrite() && !replacesStore(v) &&
+			slices.ContainsFunc(scalarsOf(reflect.ValueOf(v.Data)), hasTwice)
+	}
+	var first *record.Execution
+	for e := range record.Executions(q.until) { // the latest comes first
+		if e.Step.Server == server && slices.ContainsFunc(e.Values(), storesTwice) {
+			first = e
+		}
+	}
+	if first != nil {
+		q.why(first)
+	}
+}
+
 // isStore reports whether a variable, which may be nil, is a service's map with strings as keys.
 func isStore(v *record.Variable) bool {
 	isServicesMap := v != nil && !v.OfRaft && v.GoType != nil && v.GoType.Kind() == reflect.Map

@@ -74,6 +74,25 @@ func TestRecordingLeadsFromASkippedRequestToItsClerk(t *testing.T) {
 	}
 }
 
+// A service that remembers each client's last request still has its value when it skips the store for a later Get.
+func TestDuplicateIsShownWhereItWasStored(t *testing.T) {
+	tier.Lab(t)
+	const check = "	if op.Kind != \"Get\" && op.Number > kv.last[op.Client] {\n"
+	const remembers = "	before, _ := previous.Swap([2]any{kv, op.Client}, op)\n	_ = before\n" +
+		"	if op.Kind != \"Get\" && op.Number >= kv.last[op.Client] {\n"
+	const head = "func (kv *KVServer) snapshot("
+	path := buildRecorded(t, Service{Name: "remembers", Of: "kvraft", Patches: slices.Concat(
+		patch("server.go", check, remembers), patch("server.go", head, "var previous sync.Map\n\n"+head))})
+	replay := builder.ReplayIn(func() (string, error) { return path, nil }, suite.Complete)
+	for seed := range uint64(3) {
+		first, err := replay(t.Context(), "Unreliable3A", 3000003+3*seed, 0)
+		must.Succeed(t, err)
+		if report := replay.Record(t.Context(), first).Report(""); !strings.Contains(report, "changed data[") {
+			t.Error(report)
+		}
+	}
+}
+
 func TestRecordingShowsWhereSubmitWaits(t *testing.T) {
 	tier.Lab(t)
 	s := Service{Name: "waits-only-for-its-result", Of: "kvraft1",
