@@ -32,12 +32,21 @@ func (s storageSetting) runTable(t *testing.T, cells string) {
 		"-backend="+s.backend, fmt.Sprintf("-quota=%d", s.quota))
 }
 
+// fillQuota really uses up the quota. The table's writes are instead too large for any quota.
+func (s storageSetting) fillQuota(t *testing.T) {
+	runGoTest(t, s.host, s.where, "./wasm/internal/disk", s.quota, "-test.run=^TestFullDisk",
+		fmt.Sprintf("-quota=%d", s.quota))
+}
+
 func TestSampleOfStorageFaults(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	for _, s := range storageSettings {
 		if s.sample != "" {
-			t.Run(s.name, func(t *testing.T) { s.runTable(t, s.sample) })
+			t.Run(s.name, func(t *testing.T) {
+				s.runTable(t, s.sample)
+				s.fillQuota(t)
+			})
 		}
 	}
 }
@@ -48,9 +57,8 @@ func TestStorageFaults(t *testing.T) {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
 			s.runTable(t, "")
-			if s.quota > 0 { // the table's writes are too large for any quota, and these really use one up
-				runGoTest(t, s.host, s.where, "./wasm/internal/disk", s.quota, "-test.run=^TestFullDisk",
-					fmt.Sprintf("-quota=%d", s.quota))
+			if s.quota > 0 {
+				s.fillQuota(t)
 			}
 		})
 	}

@@ -61,6 +61,10 @@ func (d *Disk) run(stores any, body func(t *tx)) error {
 		t.fail(ErrBusy) // keep the handlers, since the browser may still answer
 		return ErrBusy
 	}
+	if errors.Is(err, ErrQuota) {
+		// After this error, Firefox lets the next transaction only delete. An empty one takes that turn.
+		_ = try(func() { d.value.Call("transaction", stores, "readwrite") })
+	}
 	if err != nil && t.err != nil {
 		return t.err
 	}
