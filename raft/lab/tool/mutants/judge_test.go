@@ -71,7 +71,7 @@ func TestEveryMutantIsAFailureOrAFinding(t *testing.T) {
 	programs, counts := buildMutants(t, All()), map[string]int{}
 	for _, m := range All() {
 		as := ""
-		for seed := uint64(1); as == "" && seed <= 5*DefaultSeeds; seed++ {
+		for seed := m.firstSeed(); as == "" && seed < m.firstSeed()+5*DefaultSeeds; seed++ {
 			o := builder.Options{Run: only(m.Test), Seed: seed, Count: 1, Parallel: 1, Judge: true}
 			report, err := builder.Run(t.Context(), programs[m.Name], o)
 			must.Succeed(t, err)
