@@ -291,7 +291,8 @@ func TestRecordingNamesTheLineOfAServiceWithoutRaft(t *testing.T) {
 	files["src/kvsrv/server.go"], files["src/kvsrv/course_test.go"] = singleServer, singleServerTests
 	run := recorded(t, files, "kvsrv")
 	want(t, run("Lost"), suite.Failed, "Observed:", "`args.Number != 2` was false", "in (*KVServer).Put")
-	want(t, run("Other"), suite.Failed, "in (*KVServer).Get")
+	// The service is correct in this run, so its last step, a Get, is innocent.
+	want(t, run("Other"), suite.Failed, "the lab found no line that explains this")
 	if r := run("Right"); r.Verdict != suite.Passed || r.Beyond != nil {
 		t.Error(r.Text(""))
 	}
