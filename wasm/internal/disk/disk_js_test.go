@@ -587,7 +587,8 @@ func TestFullDiskLosesNoSavedData(t *testing.T) {
 	}
 	want(t, err, ErrQuota)
 	l.Close()
-	want(t, store.Replace(slices.Repeat(data, 3)), ErrQuota)
+	// The replacement exceeds the whole quota, because a private window of Chromium may accept a smaller one.
+	want(t, store.Replace(slices.Repeat(data, *quotaFlag>>20+1)), ErrQuota)
 	stored, err := log(t, store).Load()
 	if err != nil || len(stored.Entries) != saved-1 {
 		t.Errorf("%d entries are stored, %d were acknowledged: %v", len(stored.Entries), saved-1, err)
