@@ -89,7 +89,6 @@ func pasteAll(t *testing.T, in terminal) {
 	}))
 	t.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
 	t.Setenv("GOPROXY", "off")
-	t.Setenv("GOWORK", "off")
 	t.Chdir(home)
 	// A shell completes the name of a folder with a separator.
 	completed := func(names ...string) string {

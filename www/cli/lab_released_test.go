@@ -25,6 +25,7 @@ func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && (os.Args[1] == grade.HostCommand || os.Args[1] == "lab") {
 		os.Exit(Run(context.Background(), os.Args[1:], os.Stdout, os.Stderr))
 	}
+	os.Setenv("GOWORK", "off") // the race tier builds these tests in a workspace, which a student does not have
 	os.Exit(m.Run())
 }
 

@@ -128,7 +128,7 @@ func TestLabFromCheckout(t *testing.T) {
 		t.Fatal(status, out, errs)
 	}
 	test := exec.CommandContext(t.Context(), "go", "test", "-v", "-run", "TestPersist1$|TestLast|3A")
-	test.Dir, test.Env = mine, append(os.Environ(), "GOWORK=off") // the student has no workspace
+	test.Dir = mine
 	if said, err := test.CombinedOutput(); err != nil || !strings.Contains(string(said), "PASS: TestPersist13C") || !strings.Contains(string(said), "PASS: TestLast") ||
 		!strings.Contains(string(said), "the lab of 2018 did not have ManyElections") {
 		t.Errorf("go test: %v\n%s", err, said)
