@@ -566,32 +566,74 @@ func TestServerIsNotifiedWhenSiteDataIsCleared(t *testing.T) {
 	}
 }
 
-// On a full disk, Append and Replace fail. Everything that was saved before is still there.
+// randomBytes returns data that a browser cannot compress.
+func randomBytes(size int) []byte {
+	data := make([]byte, size)
+	for i := range data {
+		data[i] = byte(rand.Uint32())
+	}
+	return data
+}
+
+// On a full disk, a save either fails and leaves everything that was saved before, or is stored whole.
 func TestFullDiskLosesNoSavedData(t *testing.T) {
 	if *quotaFlag == 0 {
 		t.Skip("it needs -quota")
 	}
-	d := opened(t, name(t))
-	store := take(t, d, id)
-	l := log(t, store)
-	data := make([]byte, 1<<20)
-	for i := range data {
-		data[i] = byte(rand.Uint32()) // random, because browsers compress data
-	}
-	saved, err := 0, error(nil)
-	for ; err == nil; saved++ {
-		if saved<<20 > 2**quotaFlag {
-			t.Fatalf("%d MB are stored", saved)
+	const megabyte = 1 << 20
+	store := take(t, opened(t, name(t)), id)
+	acknowledged := raft.Stored{HardState: raft.HardState{Term: 7, Vote: id}}
+	var lastIndex uint64
+
+	// A log refuses everything after a failed save, so each step opens its own.
+	fill := func() {
+		l := log(t, store)
+		defer l.Close()
+		for len(acknowledged.Entries)*megabyte <= 2*(*quotaFlag) {
+			s := entry(lastIndex+1, string(randomBytes(megabyte)))
+			s.HardState = acknowledged.HardState
+			if err := save(l, s); err != nil {
+				want(t, err, ErrQuota)
+				return
+			}
+			acknowledged.Entries = append(acknowledged.Entries, s.Entries...)
+			lastIndex++
 		}
-		err = save(l, entry(uint64(saved+1), string(data)))
+		t.Fatalf("%d MB are stored", len(acknowledged.Entries))
 	}
-	want(t, err, ErrQuota)
-	l.Close()
-	// The replacement exceeds the whole quota, because a private window of Chromium may accept a smaller one.
-	want(t, store.Replace(slices.Repeat(data, *quotaFlag>>20+1)), ErrQuota)
-	stored, err := log(t, store).Load()
-	if err != nil || len(stored.Entries) != saved-1 {
-		t.Errorf("%d entries are stored, %d were acknowledged: %v", len(stored.Entries), saved-1, err)
+	saveSnapshot := func(size int) error {
+		l := log(t, store)
+		defer l.Close()
+		state := raft.HardState{Term: 7, Vote: id, Commit: lastIndex}
+		snapshot := &raft.Snapshot{Index: lastIndex, Term: 7, ConfigurationIndex: 1,
+			Configuration: raft.Configuration{Voters: []raft.ID{id}}, Data: randomBytes(size)}
+		err := save(l, &raft.Save{HardState: state, Snapshot: snapshot})
+		if err == nil {
+			acknowledged = raft.Stored{HardState: state, Snapshot: snapshot}
+		}
+		return err
 	}
+	checkStored := func() {
+		t.Helper()
+		l := log(t, store)
+		defer l.Close()
+		stored, err := l.Load()
+		ok(t, err)
+		if !reflect.DeepEqual(stored, acknowledged) {
+			t.Fatalf("what is stored (%d entries) differs from what was acknowledged (%d entries)",
+				len(stored.Entries), len(acknowledged.Entries))
+		}
+	}
+
+	// This snapshot fits only in place of the log, so a browser may accept or refuse it.
+	fill()
+	if err := saveSnapshot(3 * megabyte); err != nil {
+		want(t, err, ErrQuota)
+	}
+	checkStored()
+
+	fill()
+	want(t, saveSnapshot(*quotaFlag+megabyte), ErrQuota)
+	checkStored()
 	want(t, store.HasSpace(), ErrQuota)
 }
