@@ -2,6 +2,13 @@ package suite
 
 import "strings"
 
+const (
+	// MaxMemory is the heap size, in bytes, at which a native program is stopped.
+	MaxMemory = 2048 << 20
+	// AtMaxMemory is the last line that such a program prints.
+	AtMaxMemory = "the test uses more than 2048 MiB of memory"
+)
+
 // Crashed returns the result of a run during which the program exited, by a panic, a data race, log.Fatal or os.Exit.
 // finding is the finding that the run had reported before, or nil. printed is the part of stderr that is ordinary
 // output. Like any result, this one may need Judge.
@@ -39,9 +46,12 @@ func crashFailure(stderr string) (f *Failure, printed string, inLab bool) {
 	if crash, ok := ExplainCrash(stderr); ok && crash.InLab() {
 		return &Failure{Message: crash.Message}, printed, true
 	} else if ok {
-		return &Failure{Message: crash.String(), Stacks: crash.Stack, Code: crash.Code}, printed, false
+		f = &Failure{Message: crash.String(), Stacks: crash.Stack, Code: crash.Code}
+		f.PanicIn, f.OutOfMemory = crash.Site, crash.OutOfMemory
+		return f, printed, false
 	}
 	stderr = strings.TrimSpace(stderr) // the last line has the reason, as after log.Fatal
 	last := strings.LastIndexByte(stderr, '\n') + 1
-	return &Failure{Message: "the program ended: " + stderr[last:]}, printed + stderr[:last], false
+	f = &Failure{Message: "the program ended: " + stderr[last:], OutOfMemory: strings.HasSuffix(stderr, AtMaxMemory)}
+	return f, printed + stderr[:last], false
 }

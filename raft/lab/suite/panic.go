@@ -2,11 +2,36 @@ package suite
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"tabraft/raft/lab/harness/record"
 	"tabraft/raft/lab/harness/rules"
 )
+
+// A PanicSite says whose code has panicked.
+type PanicSite string
+
+const (
+	InRaftHandler PanicSite = "raft handler" // an RPC handler of the Raft
+	InRaft        PanicSite = "raft"         // another goroutine that was running only the Raft's code
+	InOtherCode   PanicSite = "student"      // a service, a Clerk, or the Raft in a call from those
+	InTester      PanicSite = "tester"       // a course's tester or its labrpc
+)
+
+// panicSite returns the site of a panic in this goroutine.
+func (g goroutine) panicSite() PanicSite {
+	own := g.studentFrames()
+	switch {
+	case len(own) == 0:
+		return InTester
+	case g.handlesRPC() && strings.Contains(own[len(own)-1].function, ".(*Raft)."):
+		return InRaftHandler
+	case slices.ContainsFunc(own, func(f frame) bool { return !rules.IsInRaft(f.String()) }):
+		return InOtherCode
+	}
+	return InRaft
+}
 
 // panicked fails the test because the student's code panicked in a call from the tester or the network. who is the
 // label of the panicking goroutine: see Base.label.
@@ -21,7 +46,7 @@ func (l *Base) panicked(who, what string, v any, stack []byte) {
 	}
 	g.server = who
 	record.Panicked()
-	l.failWith(&Failure{Kind: rules.Panicked, Stacks: stacks{g}.studentsText(), Code: g.code(),
+	l.failWith(&Failure{Kind: rules.Panicked, Stacks: stacks{g}.studentsText(), Code: g.code(), PanicIn: g.panicSite(),
 		Message: fmt.Sprintf("%s panicked in %s: %v, at %s", g.who(), what, v, g.where())})
 }
 
@@ -61,6 +86,9 @@ type Crash struct {
 	Stack   string `json:"stack"`
 	// Code is the same location as Where, in structured form for the page.
 	Code *rules.Code `json:"code,omitempty"`
+	// Site and OutOfMemory become Failure.PanicIn and Failure.OutOfMemory.
+	Site        PanicSite `json:"-"`
+	OutOfMemory bool      `json:"-"`
 }
 
 // InLab reports whether the crash is the lab's fault: a panic with no student code on its stack, or a violation of a
@@ -113,9 +141,9 @@ func ExplainCrash(stderr string) (Crash, bool) {
 		c.Server, c.Test, c.Seed = g.server, labelOf(head, "test"), labelOf(head, "seed")
 		if strings.HasPrefix(c.Message, "fatal error: ") && strings.Contains(c.Message, "out of memory") {
 			// The goroutine that allocated last need not be the one that used up the memory, so no line is blamed.
-			return Crash{Test: c.Test, Seed: c.Seed, Message: outOfMemory}, true
+			return Crash{Test: c.Test, Seed: c.Seed, Message: outOfMemory, OutOfMemory: true}, true
 		}
-		c.Where, c.Code, c.Stack = g.where(), g.code(), stacks{g}.studentsText()
+		c.Where, c.Code, c.Stack, c.Site = g.where(), g.code(), stacks{g}.studentsText(), g.panicSite()
 		return c, true
 	}
 	return Crash{}, false

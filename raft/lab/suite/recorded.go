@@ -60,6 +60,14 @@ func (f *Failure) FirstPlace() *rules.Code {
 // isPanic reports whether the program panicked or ended. A crash has no kind.
 func (f *Failure) isPanic() bool { return f.Kind == rules.Panicked || f.Kind == "" }
 
+// PanicLine returns the student's line that has panicked, such as "raft.go:120", or "" if there is none.
+func (f *Failure) PanicLine() string {
+	if !f.isPanic() || f.Code == nil || f.PanicIn == InTester {
+		return ""
+	}
+	return fmt.Sprintf("%s:%d", path.Base(f.Code.File), f.Code.Line)
+}
+
 // CompareWithRun is called on the replay of a run that has failed. If the replay has ended in another way, its report
 // then says so, and quotes the run's failure.
 func (r Result) CompareWithRun(run *Failure) {
@@ -80,8 +88,8 @@ func (r Result) FailsLike(run *Failure) bool {
 // manner returns a failure's kind, with more detail for the kinds that cover unrelated failures.
 func (f *Failure) manner() string {
 	switch {
-	case f.isPanic() && f.Code != nil:
-		return fmt.Sprintf("a panic at %s:%d", path.Base(f.Code.File), f.Code.Line)
+	case f.PanicLine() != "":
+		return "a panic at " + f.PanicLine()
 	case f.isPanic(), f.Kind == rules.BadState, f.Kind == rules.TooMuchWork:
 		message, _, _ := strings.Cut(f.Message, "\n")
 		return strings.Join(strings.FieldsFunc(message, unicode.IsDigit), "")

@@ -119,6 +119,18 @@ type Failure struct {
 	Stacks string `json:"stacks,omitempty"`
 	// Running is set if one of the student's goroutines cannot be stopped, in which case the process should exit.
 	Running bool `json:"running,omitempty"`
+	// OutOfMemory is set if the run has ended at its limit of memory.
+	OutOfMemory bool `json:"outOfMemory,omitempty"`
+	// AfterSnapshot is set if a server of a service had restarted with a snapshot. Only the lab's own tests record
+	// that, and not if the program has crashed.
+	AfterSnapshot bool `json:"afterSnapshot,omitempty"`
+	// PanicIn says whose code has panicked. It is empty for any other failure.
+	PanicIn PanicSite `json:"panicIn,omitempty"`
+}
+
+// ReachedLimit reports whether a run has failed at a limit of time, work or memory.
+func (f *Failure) ReachedLimit() bool {
+	return f.Running || f.OutOfMemory || f.Kind == rules.Spin || f.Kind == rules.TooMuchWork || f.Kind == rules.Timeout
 }
 
 // Head returns the line that the course's tester in r.Year prints before a test. For a run of a course's own tester, it

@@ -83,6 +83,7 @@ export interface TestResult {
   line: string;
   text: string;
   needsJudge?: boolean;
+  reachedLimit?: boolean;
 }
 
 /** runner.CrashReport */
@@ -202,6 +203,9 @@ export interface Failure {
   loop?: Loop;
   stacks?: string;
   running?: boolean;
+  outOfMemory?: boolean;
+  afterSnapshot?: boolean;
+  panicIn?: string;
 }
 
 /** suite.Experiment */

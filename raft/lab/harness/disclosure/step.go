@@ -81,6 +81,7 @@ func (s Step) failure(f *suite.Failure) *suite.Failure {
 	cut := &suite.Failure{Running: f.Running}
 	if s.Has(Seed) {
 		cut.Kind, cut.At, cut.Message = f.Kind, f.At, string(f.Kind)
+		cut.OutOfMemory = f.OutOfMemory
 		if f.Delays != "" { // the result of an experiment would reveal a line
 			cut.Delays = suite.DelaysNote + "."
 		}
@@ -95,7 +96,7 @@ func (s Step) failure(f *suite.Failure) *suite.Failure {
 		return cut
 	}
 	cut.Message, cut.Harm, cut.Unsent = withoutLines(f.Message), withoutLines(f.Harm), f.Unsent
-	cut.Unread = f.Unread
+	cut.Unread, cut.PanicIn, cut.AfterSnapshot = f.Unread, f.PanicIn, f.AfterSnapshot
 	if f.NotYet != nil { // its steps are a hint
 		cut.NotYet = &rules.NotYet{Text: f.NotYet.Text}
 	}

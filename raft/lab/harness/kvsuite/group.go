@@ -97,7 +97,11 @@ func (g *group) start(i int) {
 	s.persister = tester.NewPersister(s.persister.ReadRaftState(), s.persister.ReadSnapshot(), disk{g, s, r.number})
 	s.currentNumber.Store(int64(r.number))
 	g.observer.ServerStarted(s.id, r.number, 0)
-	g.calls.ServerStarted(l.Now(), s.id, s.persister.ReadSnapshot())
+	now, snapshot := l.Now(), s.persister.ReadSnapshot()
+	g.calls.ServerStarted(now, s.id, snapshot)
+	if len(snapshot) > 0 {
+		l.hasRestored.Store(true)
+	}
 	var ctrlers []*labrpc.ClientEnd
 	var end makeEnd
 	if l.functions.Kind == course.ShardKV && g.id > 0 {

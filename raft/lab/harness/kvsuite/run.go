@@ -44,6 +44,7 @@ type testRun struct {
 	clientCount atomic.Int64                            // the number of clients created so far
 	verdict     atomic.Pointer[linearizability.Verdict] // nil before the first check
 	holders     [2]int                                  // the two clients that held a lock at the same time
+	hasRestored atomic.Bool                             // a server has restarted with a snapshot
 
 	// shards is nil for a service without shards.
 	shards shardObserver
@@ -210,6 +211,7 @@ func (l *testRun) Report(r *suite.Result) {
 	if f == nil {
 		return
 	}
+	f.AfterSnapshot = l.hasRestored.Load()
 	var why *rules.Finding
 	byRaft := f.Kind == rules.RuleBroken && f.Finding != nil && f.Finding.Certain // the Raft's violation is the failure
 	if !byRaft && f.ExplainByService(l.findCause(f)) {

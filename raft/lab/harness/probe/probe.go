@@ -167,8 +167,7 @@ const TooSlow = "the servers compute so much that real time is faster"
 func (r *Run) watchLimits() {
 	go func() {
 		runner.WaitForMaxMemory()
-		message := fmt.Sprintf("the test uses more than %d MiB of memory", runner.MaxMemory>>20)
-		r.finish(suite.Failed, &suite.Failure{Kind: rules.BadState, Message: message})
+		r.finish(suite.Failed, &suite.Failure{Kind: rules.BadState, Message: suite.AtMaxMemory, OutOfMemory: true})
 	}()
 	for last := time.Duration(0); ; time.Sleep(500 * time.Millisecond) {
 		now := r.external.Elapsed() // if virtual time stands still, the watchdog reports an endless loop
@@ -238,6 +237,7 @@ func (r *Run) Panicked(value any) {
 		r.finish(suite.Untested, &suite.Failure{Message: suite.LabPanic(crash.Message)})
 	}
 	f := &suite.Failure{Kind: rules.Panicked, Message: crash.Message, Stacks: crash.Stack, Code: crash.Code}
+	f.PanicIn = crash.Site
 	if crash.Code != nil { // otherwise the student's last line is innocent, such as a deferred Kill
 		record.Panicked()
 		f.Message += ", at " + crash.Where

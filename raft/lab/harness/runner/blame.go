@@ -3,7 +3,6 @@ package runner
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
@@ -44,6 +43,9 @@ type Comparison struct {
 	// The test was repeated Of times on the student's Raft, with the seeds of OnTextbook, and failed Failed times.
 	Failed int `json:"failed"`
 	Of     int `json:"of"`
+	// SendsSnapshot is set if the service takes snapshots and never reads one, so that the textbook Raft was made to
+	// send the saved snapshot on applyCh. Such a service can pass there, and fail on another correct Raft.
+	SendsSnapshot bool `json:"-"`
 }
 
 // Blame says which component is at fault. It returns nil if it needs more runs: first those on the textbook Raft, and
@@ -61,9 +63,9 @@ func (c Comparison) Blame() *Blame {
 
 func blameFromReport(failure *suite.Failure) (Fault, string) {
 	switch f := failure.Finding; {
-	case (f == nil || !f.Service) && strings.Contains(failure.Message, " panicked in Raft."):
+	case (f == nil || !f.Service) && failure.PanicIn == suite.InRaftHandler:
 		return Raft, "Look at your Raft first: one of its RPC handlers panicked."
-	case (f == nil || !f.Service) && onlyInRaft(panicStack(failure)):
+	case (f == nil || !f.Service) && failure.PanicIn == suite.InRaft:
 		return Raft, "Look at your Raft first: one of its goroutines panicked."
 	case f == nil || !f.Certain:
 		return "", ""
@@ -89,9 +91,12 @@ func (c Comparison) blameFromRuns() (Fault, string) {
 	case len(failures) > 0:
 		return Unknown, "The fault may be in the service or in the Raft: " +
 			"on the textbook Raft, the service fails in another way."
-	case expectsSnapshot([]*suite.Failure{c.Failure}):
+	case c.SendsSnapshot && c.Failure.AfterSnapshot:
 		return Unknown, "The service does not read its snapshot when it starts. It passes on a Raft that sends the " +
-			"saved snapshot on applyCh, so either read the snapshot in the service, or check that your Raft sends it."
+			"saved snapshot on applyCh. If your Raft does not, call ReadSnapshot in the service; otherwise look at your Raft."
+	case c.SendsSnapshot && c.Failure.Kind == "": // a crash of the program leaves no record of restarts
+		return Unknown, "The fault may be in the service or in the Raft. The service passes on the textbook Raft, " +
+			"but that one sends its saved snapshot on applyCh after a restart, which yours need not do."
 	case c.Of == 0:
 		return "", ""
 	}
@@ -103,34 +108,11 @@ func (c Comparison) blameFromRuns() (Fault, string) {
 	return Unknown, text + ", which is too rare to tell which of the two is at fault."
 }
 
-// panicStack returns the calls in the student's code that led to a panic, innermost first, or nil for other failures.
-func panicStack(f *suite.Failure) (calls []string) {
-	if f.Kind != rules.Panicked && f.Kind != "" { // a crash of the process has no kind
-		return nil
-	}
-	for line := range strings.Lines(f.Stacks) {
-		if strings.HasPrefix(line, " ") {
-			calls = append(calls, strings.TrimSpace(line))
-		}
-	}
-	return calls
-}
-
-func onlyInRaft(calls []string) bool {
-	return len(calls) > 0 && !slices.ContainsFunc(calls, func(call string) bool { return !rules.IsInRaft(call) })
-}
-
 // FailAlike reports whether two runs fail in the same way: they panic on the same line or not at all, and either both
 // or neither violate safety. Different failures cannot be compared, because a service may have two bugs. A nil failure
 // stands for a run that passed, and matches nothing.
 func FailAlike(a, b *suite.Failure) bool {
-	line := func(f *suite.Failure) string {
-		if calls := panicStack(f); calls != nil {
-			return calls[0][strings.LastIndexByte(calls[0], ' ')+1:]
-		}
-		return ""
-	}
-	return a != nil && b != nil && line(a) == line(b) && (a.Harm == "") == (b.Harm == "")
+	return a != nil && b != nil && a.PanicLine() == b.PanicLine() && (a.Harm == "") == (b.Harm == "")
 }
 
 // expectsSnapshot reports whether most failures come from a service that does not restore its snapshot at startup. Such

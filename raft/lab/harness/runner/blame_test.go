@@ -16,7 +16,7 @@ func TestRunsOnTheTextbookRaftDecideWhoIsAtFault(t *testing.T) {
 	stalled, wrong := &suite.Failure{}, &suite.Failure{Harm: "a stale read"}
 	// This service expects its Raft to deliver the saved snapshot on applyCh at startup, which some Rafts do.
 	unread := &suite.Failure{Finding: &rules.Finding{Rule: causes.SnapshotNotRead}}
-	panicked := &suite.Failure{Kind: rules.Panicked, Stacks: "client 0 runs\n    kvraft.(*Clerk).Put (client.go:9)\n"}
+	panicked := &suite.Failure{Kind: rules.Panicked, Code: &rules.Code{File: "client.go", Line: 9}}
 	for i, c := range []struct {
 		onTextbook runs
 		failed, of int
@@ -34,11 +34,59 @@ func TestRunsOnTheTextbookRaftDecideWhoIsAtFault(t *testing.T) {
 	}
 }
 
-func TestPanicInAnRPCOfTheRaftIsTheRafts(t *testing.T) {
-	for call, want := range map[string]bool{"Raft.AppendEntries": true, "KVServer.Get": false} {
-		f := &suite.Failure{Kind: rules.Panicked, Message: "server 1 panicked in " + call + ": index out of range"}
-		if b := (Comparison{Failure: f}).Blame(); (b != nil && b.Fault == Raft) != want {
-			t.Errorf("%s: %+v", call, b)
+// crashed returns the result that a page gets for the standard error of a program that has ended.
+func crashed(t *testing.T, stderr string) (r Result) {
+	h := &Host{send: func(_ string, value []byte) { must.Succeed(t, json.Unmarshal(value, &r)) }}
+	h.Test, h.Explain = "Basic3A", stderr
+	must.Succeed(t, h.handle(nil, nil))
+	return r
+}
+
+func TestBlameAndLimitDoNotDependOnTheWordsOfAPanic(t *testing.T) {
+	const network = " tabraft/raft/lab/labrpc.(*call).run"
+	for calls, want := range map[string]string{
+		"ds/consensus.(*Raft).AppendEntries" + network:              "one of its RPC handlers",
+		"ds/raft.(*Raft).applier":                                   "one of its goroutines",
+		"ds/raft.(*Raft).Start ds/kvraft.(*KVServer).Get" + network: "",
+		"ds/kvraft.(*KVServer).applier":                             "",
+	} {
+		stderr := "panic: it panicked in Raft.Start, out of memory\n\ngoroutine 7 [running]:\n"
+		for _, call := range strings.Fields(calls) {
+			stderr += call + "()\n\tfile.go:9 +0x1\n"
+		}
+		r := crashed(t, stderr)
+		b := Comparison{Failure: r.Failure}.Blame()
+		if r.ReachedLimit || (b == nil) != (want == "") || b != nil && !strings.Contains(b.Text, want) {
+			t.Errorf("%s: the blame is %+v, and ReachedLimit is %v", calls, b, r.ReachedLimit)
+		}
+	}
+}
+
+func TestRunningOutOfMemoryIsALimitInEveryHost(t *testing.T) {
+	for _, stderr := range []string{suite.AtMaxMemory + "\n", "fatal error: out of memory\n\ngoroutine 7 [running]:\n"} {
+		if r := crashed(t, stderr); !r.ReachedLimit || !r.Failure.ReachedLimit() {
+			t.Errorf("%q is no limit", stderr)
+		}
+	}
+}
+
+func TestSnapshotIsCalledUnreadOnlyAfterARestartWithOne(t *testing.T) {
+	lacksValue := &rules.Finding{Rule: causes.SnapshotNotRead}
+	for name, c := range map[string]struct {
+		failure              suite.Failure
+		neverReads, isUnread bool
+		want                 Fault
+	}{
+		"a restart":  {suite.Failure{Kind: causes.NoAnswer, AfterSnapshot: true}, true, true, Unknown},
+		"no restart": {suite.Failure{Kind: causes.TooSlow}, true, false, Raft},
+		"a crash":    {suite.Failure{}, true, false, Unknown},
+		"it reads": {suite.Failure{Kind: rules.Contradiction, AfterSnapshot: true, Finding: lacksValue},
+			false, false, Raft},
+	} {
+		passed := []*suite.Failure{nil}
+		b := Comparison{Failure: &c.failure, OnTextbook: passed, Failed: 1, Of: 1, SendsSnapshot: c.neverReads}.Blame()
+		if b.Fault != c.want || strings.Contains(b.Text, "does not read") != c.isUnread {
+			t.Errorf("%s: %+v", name, b)
 		}
 	}
 }

@@ -92,6 +92,8 @@ type Result struct {
 	Line       string `json:"line"` // the statistics of a passed run
 	Text       string `json:"text"`
 	NeedsJudge bool   `json:"needsJudge,omitempty"` // see Request.Judge
+	// ReachedLimit is the result of Failure.ReachedLimit, for the page.
+	ReachedLimit bool `json:"reachedLimit,omitempty"`
 }
 
 // A CrashReport says why a program ended.

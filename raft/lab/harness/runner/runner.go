@@ -38,8 +38,6 @@ import (
 const Misused = 10
 
 const (
-	// MaxMemory is the heap size, in bytes, at which a native program is stopped.
-	MaxMemory = 2 << 30
 	// gcPercent is so high that most tests, which need less than 64 MB, end before the first garbage collection. The
 	// collector reorders goroutines, so a replay would not repeat the run.
 	gcPercent = 1600
@@ -188,6 +186,7 @@ func (h *Host) emitResult(kind string, r suite.Result) {
 	if r.Verdict == suite.Passed {
 		out.Line = r.Stats()
 	}
+	out.ReachedLimit = r.Failure != nil && r.Failure.ReachedLimit()
 	h.Emit(kind, out)
 }
 
@@ -216,15 +215,15 @@ func limitProcess() {
 	signal.Ignore(os.Interrupt)
 	go func() {
 		WaitForMaxMemory()
-		fmt.Fprintf(os.Stderr, "the test uses more than %d MiB of memory\n", MaxMemory>>20)
+		fmt.Fprintln(os.Stderr, suite.AtMaxMemory)
 		os.Exit(1)
 	}()
 }
 
-// WaitForMaxMemory returns when the heap exceeds MaxMemory. It must be called outside a test's bubble.
+// WaitForMaxMemory returns when the heap exceeds suite.MaxMemory. It must be called outside a test's bubble.
 func WaitForMaxMemory() {
 	heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
-	for metrics.Read(heap); heap[0].Value.Uint64() <= MaxMemory; metrics.Read(heap) {
+	for metrics.Read(heap); heap[0].Value.Uint64() <= suite.MaxMemory; metrics.Read(heap) {
 		time.Sleep(100 * time.Millisecond)
 	}
 }

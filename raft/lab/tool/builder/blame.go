@@ -53,20 +53,22 @@ func (p *Package) Blame(ctx context.Context, program string, failed Result, o Op
 	if err != nil {
 		return nil, err
 	}
-	if b = BlameFromRuns(failed, textbooks.Results, 0, 0); b == nil {
+	service := p.inModule()
+	if b = BlameFromRuns(service, failed, textbooks.Results, 0, 0); b == nil {
 		own, err := Run(ctx, program, o)
 		if err != nil {
 			return nil, err
 		}
-		b = BlameFromRuns(failed, textbooks.Results, own.count(suite.Failed), len(own.Results))
+		b = BlameFromRuns(service, failed, textbooks.Results, own.count(suite.Failed), len(own.Results))
 		if b.Fault == runner.Raft {
-			AllowForSavedSnapshot(b, p.inModule())
 			b.Text += alone
 		} else if b.Fault == runner.Unknown {
 			b.Text += " -count 100 shows how often it fails."
 		}
 	} else if b.Fault == runner.Unknown && textbooks.count(suite.Failed) > 0 {
 		b.Text += " -textbook shows those failures."
+	} else if b.Fault == runner.Unknown {
+		b.Text += alone
 	}
 	return b, nil
 }
@@ -100,26 +102,18 @@ func (p *Package) Undecided(failed Result, reason string) *runner.Blame {
 }
 
 // BlameFromReport returns a Blame if the failure's report alone proves which component is at fault, and otherwise nil.
-func BlameFromReport(failed Result) *runner.Blame { return BlameFromRuns(failed, nil, 0, 0) }
+func BlameFromReport(failed Result) *runner.Blame {
+	return runner.Comparison{Test: failed.Test, Failure: failed.Failure}.Blame()
+}
 
-// BlameFromRuns builds a runner.Comparison from test results, and returns its Blame.
-func BlameFromRuns(failure Result, textbooks []Result, failed, of int) *runner.Blame {
+// BlameFromRuns builds a runner.Comparison from a service's test results, and returns its Blame.
+func BlameFromRuns(service submission.Package, failure Result, textbooks []Result, failed, of int) *runner.Blame {
 	c := runner.Comparison{Test: failure.Test, Failure: failure.Failure, Failed: failed, Of: of}
+	c.SendsSnapshot = usesName(service, service.Raft, "Snapshot") && !usesName(service, service.Raft, "ReadSnapshot")
 	for _, r := range textbooks {
 		c.OnTextbook = append(c.OnTextbook, r.Failure)
 	}
 	return c.Blame()
-}
-
-// AllowForSavedSnapshot withdraws a Blame that runs have put on the Raft, if the service takes snapshots and never
-// reads one. The textbook Raft makes up for that, so the service may pass there and fail on a correct Raft.
-func AllowForSavedSnapshot(b *runner.Blame, service submission.Package) {
-	uses := func(name string) bool { return usesName(service, service.Raft, name) }
-	if b != nil && b.Fault == runner.Raft && uses("Snapshot") && !uses("ReadSnapshot") {
-		b.Fault = runner.Unknown
-		b.Text = "The service does not read its snapshot when it starts. It passes on a Raft that sends the saved " +
-			"snapshot on applyCh. If your Raft does not, call ReadSnapshot in the service; otherwise look at your Raft."
-	}
 }
 
 func (p *Package) howToTestAlone() string {

@@ -80,7 +80,8 @@ func (check RaceCheck) BehindFailure(ctx context.Context, report *Report) (faile
 	checked := map[string]bool{}
 	for _, r := range runs {
 		i := slices.IndexFunc(report.cases, func(c suite.Case) bool { return c.ID() == r.Test })
-		if i < 0 || r.Failure == nil || r.HasRace() || reachedLimit(r.Failure) || checked[r.Test] {
+		// With the detector, a run would take even longer to reach its limit.
+		if i < 0 || r.Failure == nil || r.HasRace() || r.Failure.ReachedLimit() || checked[r.Test] {
 			continue
 		}
 		checked[r.Test] = true
@@ -89,13 +90,6 @@ func (check RaceCheck) BehindFailure(ctx context.Context, report *Report) (faile
 		}
 	}
 	return nil, nil
-}
-
-// reachedLimit reports whether a run has failed at a limit of time, work or memory. With the detector, it would take
-// even longer to get there.
-func reachedLimit(f *suite.Failure) bool {
-	return f.Running || slices.Contains([]rules.Kind{rules.Spin, rules.TooMuchWork, rules.Timeout}, f.Kind) ||
-		strings.Contains(f.Message, " of memory")
 }
 
 // WhyUnchecked completes "not checked for data races, because". err is the error of a build or a run with the lab's

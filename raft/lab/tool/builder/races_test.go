@@ -45,7 +45,7 @@ func TestFailedRunsAreCheckedUnlessTheyReachedALimit(t *testing.T) {
 		{"Spins", &suite.Failure{Kind: rules.Spin}},
 		{"Works", &suite.Failure{Kind: rules.TooMuchWork}},
 		{"Hangs", &suite.Failure{Kind: rules.Timeout}},
-		{"Grows", &suite.Failure{Message: "the program ended: the test uses more than 2048 MiB of memory"}},
+		{"Grows", CrashResult("Grows", 1, suite.AtMaxMemory+"\n", "").Failure},
 		{"Passes", nil},
 		{"Clean", &suite.Failure{Kind: rules.NoLeader}},
 		{"Clean", &suite.Failure{Kind: rules.NoLeader}},

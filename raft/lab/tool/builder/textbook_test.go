@@ -114,3 +114,14 @@ func TestServiceThatForgetsItsSnapshotIsToldSo(t *testing.T) {
 		}
 	}
 }
+
+func TestSlowRaftIsNotExcusedByASnapshotThatTheTestNeverTakes(t *testing.T) {
+	tier.Lab(t)
+	files := sample.Services(t, root).Replace(t, readsSnapshot, "", "peer != rf.me && !rf.awaiting[peer] {", "false {")
+	s := buildService(t, files, "src/kvraft1", "Speed4B", false)
+	b, err := s.Blame(t.Context(), s.program, s.run(t), s.options)
+	must.Succeed(t, err)
+	if b.Fault != runner.Raft {
+		t.Errorf("%+v", b)
+	}
+}

@@ -53,8 +53,7 @@ func (j *job) runOnTextbook(ctx context.Context, tests []*Test, original map[str
 	return j.runOnOtherRaft(ctx, tests, needsRun, func(updated *Test) {
 		t := original[updated.ID]
 		t.TextbookPassed, t.Blame = updated.Passed,
-			builder.BlameFromRuns(*t.Failure, updated.results, t.Runs-t.Passed, t.Runs)
-		builder.AllowForSavedSnapshot(t.Blame, j.source.Package)
+			builder.BlameFromRuns(j.source.Package, *t.Failure, updated.results, t.Runs-t.Passed, t.Runs)
 		if updated.Hung {
 			t.Blame = &runner.Blame{Test: t.ID, Fault: runner.Unknown,
 				Text: "The fault may be in the service or in the Raft: a run on the textbook Raft timed out too."}

@@ -39,8 +39,7 @@ function stopClock(t: TestContext): () => Promise<unknown> {
 
 interface End {
   verdict?: string;
-  /** The kind of a failure. */
-  kind?: string;
+  reachedLimit?: boolean;
   races?: Race[];
   /** The run ends only then. */
   after?: Promise<void>;
@@ -75,12 +74,13 @@ function setUp(end: (request: RunRequest) => End = () => ({}), text = plain) {
         withProgram: async (_, _own, start) => start(),
         start: (order, onMessage) => {
           const request = order as RunRequest,
-            { verdict = "passed", kind = "no leader", races, after } = end(request),
-            failure = verdict === "failed" ? { kind, message: kind, at: 1 } : undefined;
+            { verdict = "passed", reachedLimit, races, after } = end(request),
+            failure = verdict === "failed" ? { kind: "no leader", message: "no leader", at: 1 } : undefined,
+            result = { verdict, failure, reachedLimit, line: "", text: "" };
           if (request.races) extraRuns.push(request.test!);
           void Promise.resolve(after).then(() => {
             if (races) onMessage({ kind: "told", what: "races", json: JSON.stringify(races) });
-            onMessage({ kind: "told", what: "result", json: JSON.stringify({ verdict, failure, line: "", text: "" }) });
+            onMessage({ kind: "told", what: "result", json: JSON.stringify(result) });
             onMessage({ kind: "exit", code: 0 });
           });
           return () => undefined;
@@ -139,12 +139,12 @@ test("the race of a test that fails alone is shown beside its failure", async (t
 
 test("a run that has reached a limit is not checked, nor is its part", async (t) => {
   const wait = stopClock(t);
-  for (const kind of ["endless loop", "too much work", "it took too long"]) {
-    const { extraRuns, runPart } = setUp(({ test }) => (test === "Second2A" ? { verdict: "failed", kind } : {}));
-    await runPart();
-    await wait();
-    assert.deepEqual(extraRuns, [], kind);
-  }
+  const { extraRuns, runPart } = setUp(({ test }) =>
+    test === "Second2A" ? { verdict: "failed", reachedLimit: true } : {},
+  );
+  await runPart();
+  await wait();
+  assert.deepEqual(extraRuns, []);
 });
 
 test("the debugger comes first, and the check resumes after it", async (t) => {

@@ -9,7 +9,7 @@ import type { Files } from "../editor/files";
 import type { SourceFile } from "../editor/source";
 import type { Gaps } from "../gaps/gaps";
 import type { Race } from "../protocol";
-import { type RaceRun, reachedLimit } from "../run/program";
+import type { RaceRun } from "../run/program";
 import type { Runs } from "../run/runs";
 import type { TestRuns } from "../run/test-runs";
 
@@ -141,7 +141,7 @@ export class RaceCheck {
   #checksFor(ran: readonly TestRuns[]): Check[] {
     // The detector would reach the same limit, and only later.
     const isCheckable = ({ shown, state, filesChanged }: TestRuns) =>
-      (state === "passed" || state === "failed") && !filesChanged && !reachedLimit(shown!);
+      (state === "passed" || state === "failed") && !filesChanged && !shown!.reachedLimit;
     const failures = ran.filter((test) => hasFailed(test) && isCheckable(test)).slice(0, maxFailures);
     const parts = new Set(ran.flatMap((test) => (this.#partOf(test).every(isCheckable) ? this.#partOf(test) : [])));
     const sample = [...parts].filter(({ test }) => test.races);

@@ -111,7 +111,9 @@ export interface Outcome {
   located?: boolean;
   /** Why the run could not be recorded or, with a recording, that the replay failed in another way than the run. */
   replay?: string;
-  /** What a replay needs to tell whether it fails in the same way. */
+  /** True if the run has failed at a limit of time, work or memory. */
+  reachedLimit?: boolean;
+  /** The run's own failure or finding, without its diagram. The program compares it with those of other runs. */
   original?: Failure;
 }
 
@@ -153,13 +155,6 @@ function crashIn(errors: string): Crash | undefined {
 /** Reports whether a run has a failure or a finding to show. */
 export function hasProblem(run: Pick<Outcome, "verdict" | "beyond"> | undefined): boolean {
   return run?.verdict === "failed" || run?.beyond === true;
-}
-
-/** Reports whether a run has failed at a limit of time, work or memory. A Worker that was stopped leaves no failure. */
-export function reachedLimit({ verdict, loops, original }: Outcome): boolean {
-  if (verdict !== "failed") return false;
-  if (loops || !original) return true;
-  return ["too much work", "it took too long"].includes(original.kind) || original.message.includes("out of memory");
 }
 
 /** Reports whether a run has passed without a finding. */
@@ -249,7 +244,8 @@ export class Program {
     const apart = finding?.message
       ? `  Other findings, which may or may not have led to the above:\n    ${finding.message}\n`
       : "";
-    return { ...outcome, course: "failed", line, report: `  ... FAILED: ${line}\n${again}${apart}` };
+    const report = `  ... FAILED: ${line}\n${again}${apart}`;
+    return { ...outcome, course: "failed", line, report, reachedLimit: stopped !== "" };
   }
 
   /** Returns the lower-case field that caused a failure, if any. That needs the language service. */
@@ -294,8 +290,9 @@ export class Program {
     own: Outcome[],
     signal: AbortSignal,
   ): Promise<string | undefined> {
-    const failureOf = ({ verdict, beyond, kind, line, harm, finding, stacks }: Outcome) =>
-      verdict === "failed" || (beyond && failed.beyond) ? { kind, message: line, harm, finding, stacks } : null;
+    // A Worker that was stopped leaves no failure.
+    const failureOf = ({ verdict, beyond, line, original }: Outcome) =>
+      verdict === "failed" || (beyond && failed.beyond) ? (original ?? { message: line }) : null;
     const blame = {
       failure: failureOf(failed),
       onTextbook: onTextbook.map(failureOf),
@@ -337,7 +334,7 @@ export class Program {
   ): Promise<Partial<Outcome>> {
     const how: RunRequest = changes ? { changes: [...changes] } : hasProblem(run) ? { mode: "complete" } : {};
     if (run.declaration) how.declaration = run.declaration;
-    if (run.original) how.original = run.original;
+    if (run.original && !run.beyond) how.original = withoutExplanation(run.original);
     const end = await this.#start(
       { test: run.test, seed: String(run.seed), story: true, record: true, until, ...how },
       signal,
@@ -481,7 +478,8 @@ function describe(result: TestResult, complete: boolean): Partial<Outcome> & Pic
     ...(result.trials && { trials: result.trials }),
     ...(failure?.harm && { harm: failure.harm }),
     ...(failure?.replay && { replay: failure.replay }),
-    ...(result.failure && { original: withoutExplanation(result.failure) }),
+    ...(result.reachedLimit && { reachedLimit: true }),
+    ...(failure && { original: withoutDiagram(failure) }),
     ...(failure?.unread && { unread: failure.unread }),
     ...(failure?.notYet && { notYet: failure.notYet }),
     ...(failure?.delays && { delays: failure.delays }),
@@ -494,6 +492,14 @@ function describe(result: TestResult, complete: boolean): Partial<Outcome> & Pic
   };
 }
 
+function withoutDiagram(failure: Failure): Failure {
+  const rest = { ...failure };
+  delete rest.story;
+  delete rest.trace;
+  return rest;
+}
+
+/** Returns what a replay needs to tell whether it fails in the same way. */
 function withoutExplanation({ kind, message, at, code }: Failure): Failure {
   return { kind, message: firstLine(message), at, ...(code && { code }) };
 }
