@@ -62,7 +62,8 @@ var (
 	}
 	// applicationFiles begin the names of the browser tests' files for the lab, the class and the npm package.
 	applicationFiles = []string{
-		"accessible", "class", "firefox_lab", "guides", "lab", "node", "released", "room_walk", "router", "walk",
+		"accessible", "class", "firefox_lab", "guides", "lab", "library", "node", "released", "room_walk", "router",
+		"walk",
 	}
 	// builtReleases has the commits that browser tests build from the repository's history.
 	builtReleases = map[string][]string{
@@ -233,7 +234,7 @@ func (r *testRun) runGroups(groups []group, name string) error {
 }
 
 // untaggedRelease is the commit of the last release that was made before releases had tags.
-const untaggedRelease = "d99a9cbd"
+const untaggedRelease = "c99b65aa"
 
 // lastRelease returns the highest release that was made from an ancestor of this commit, which is the benchmarks'
 // baseline. A release's tag is on no branch, but its parent is.
