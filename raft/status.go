@@ -97,7 +97,7 @@ func (c *Core) View() View {
 	}
 }
 
-// Status returns a copy of the server's state.
+// Status returns a copy of the server's state. Only the slices of its Configuration are shared.
 func (c *Core) Status() Status {
 	s := Status{
 		View: c.View(), ID: c.cfg.ID, LastApplied: c.lastApplied,

@@ -1,9 +1,11 @@
 package node
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 
 	"tabraft/raft"
 )
@@ -79,7 +81,8 @@ func continuesBatch(last, next *raft.Entry) bool {
 	return next.Index == last.Index+1 && next.Kind != raft.EntryUpgrade
 }
 
-// execute applies the entries of some outcomes, and stores the results in them.
+// execute applies the entries of some outcomes, and stores the results in them. It copies each result, which may be
+// part of the state or of the log, because a client gets it while later commands are applied.
 func (a *applier) execute(batch []outcome) error {
 	if a.disk != nil {
 		return a.executeOnDisk(batch)
@@ -91,7 +94,7 @@ func (a *applier) execute(batch []outcome) error {
 			return err
 		}
 		if o.hasResult {
-			o.result = a.machine.Apply(o.entry.Index, command)
+			o.result = bytes.Clone(a.machine.Apply(o.entry.Index, command))
 		}
 	}
 	return nil
@@ -122,7 +125,7 @@ func (a *applier) executeOnDisk(batch []outcome) error {
 	}
 	for i := range batch {
 		if batch[i].hasResult {
-			batch[i].result, results = results[0], results[1:]
+			batch[i].result, results = bytes.Clone(results[0]), results[1:]
 		}
 	}
 	return nil
@@ -170,12 +173,16 @@ func openSnapshot(store SnapshotStore, s *raft.Snapshot) (_ *pendingRestore, err
 	if !s.External {
 		return p, nil
 	}
-	if p.ref, err = decodeReference(s.Index, s.Data); err == nil {
-		p.size = p.ref.size
-		p.file, err = store.Open(p.ref.name())
-	}
-	if err != nil {
+	if p.ref, err = decodeReference(s.Index, s.Data); err != nil {
 		return nil, unreadableSnapshotError(p.ref, err)
+	}
+	p.size = p.ref.size
+	p.file, err = store.Open(p.ref.name())
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, unreadableSnapshotError(p.ref, err)
+	}
+	if err != nil { // the file may be intact, for example if too many are open
+		return nil, fmt.Errorf("storage failed: opening %s: %w", p.ref.name(), err)
 	}
 	return p, nil
 }

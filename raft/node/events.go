@@ -50,7 +50,7 @@ const (
 )
 
 // Event is something that happened. Only the fields of its kind are set. Entries and Message are
-// valid during the Observer's call only.
+// valid during the Observer's call only, and must not be changed.
 type Event struct {
 	Kind    EventKind
 	Peer    raft.ID // EventRole: the leader, or raft.None

@@ -2,6 +2,7 @@ package node
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"tabraft/raft"
@@ -49,6 +50,7 @@ func (inline) handleBlock(time.Duration, wire.Frame)      {}
 func (inline) withMachine(done func(Result, error)) func(Result, error) { return done }
 
 func (n inline) propose(command []byte, deadline time.Duration, done func(Result, error)) {
+	command = slices.Clone(command) // the log keeps it
 	n.submit(&proposal.Proposal[proposer]{Command: command, Deadline: deadline, Client: proposer{done: done}})
 }
 
@@ -78,7 +80,9 @@ func (n inline) apply(entries []raft.Entry) {
 			n.end(errNotConcurrent)
 			return
 		}
-		n.answer(e, result, true)
+		if n.proposals.Waits() || n.forwarded.Waits() {
+			n.answer(e, slices.Clone(result), true) // the client gets it after later calls of Apply
+		}
 	}
 	n.applied, n.busy = entries[len(entries)-1].Index, len(entries) > 1
 	n.emit(Event{Kind: EventApplied, Entries: entries})

@@ -2,7 +2,6 @@ package node
 
 import (
 	"fmt"
-	"maps"
 
 	"tabraft/raft"
 	"tabraft/raft/wire"
@@ -50,25 +49,23 @@ func (n *Node) noteForeign(peer raft.ID, cluster uint64) {
 	if !n.peers[peer] || n.foreign[peer] == cluster {
 		return
 	}
-	n.setForeign(func(m map[raft.ID]uint64) { m[peer] = cluster })
+	n.setForeign(peer, cluster)
 	n.greet(peer)
 }
 
 // notForeign records that a server no longer counts as a member of another cluster.
 func (n *Node) notForeign(peer raft.ID) {
 	if n.foreign[peer] != 0 {
-		n.setForeign(func(m map[raft.ID]uint64) { delete(m, peer) })
+		delete(n.foreign, peer)
+		n.emit(Event{Kind: EventForeign})
 	}
 }
 
-// setForeign replaces Node.foreign with a changed copy, because a Status may share the old map, and notifies the
-// observer.
-func (n *Node) setForeign(change func(map[raft.ID]uint64)) {
-	m := maps.Clone(n.foreign)
-	if m == nil {
-		m = map[raft.ID]uint64{}
+// setForeign records the cluster of a foreign server, and notifies the observer.
+func (n *Node) setForeign(peer raft.ID, cluster uint64) {
+	if n.foreign == nil {
+		n.foreign = map[raft.ID]uint64{}
 	}
-	change(m)
-	n.foreign = m
+	n.foreign[peer] = cluster
 	n.emit(Event{Kind: EventForeign})
 }

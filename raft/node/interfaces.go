@@ -38,7 +38,7 @@ type Transport interface {
 type StateMachine interface {
 	// Apply applies one committed command and returns the encoded result for the client: see ErrResultLost for its
 	// size. Apply must be deterministic, so the result may depend only on the commands so far. It must not keep or
-	// change command.
+	// change command. The result is copied, so it may be part of the state or of command.
 	Apply(index uint64, command []byte) []byte
 	// Snapshot returns the encoded state. The state machine must not use the bytes afterwards. No
 	// command is applied during the call: see Streamer for large states.

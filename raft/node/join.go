@@ -49,7 +49,7 @@ type memberState struct {
 	asked map[raft.ID]time.Duration
 	// notifying has the removed servers that this leader is about to notify.
 	notifying map[raft.ID]bool
-	// due has the time at which each disconnected member will be removed. The map is replaced, never modified.
+	// due has the time at which each disconnected member will be removed.
 	due map[raft.ID]time.Duration
 	removals
 }

@@ -67,7 +67,12 @@ func (r *removals) refuse(id raft.ID, t Transport, h wire.Header) {
 // itself and the leader included. The removed server stops with ErrRemoved.
 //
 // It fails with ErrWouldLoseQuorum, and changes nothing, unless a majority of the remaining voters answers the leader.
+// Without a leader it waits until ctx ends, and the server may then still be removed. It does nothing if ctx has ended
+// before the call.
 func (n *Node) Remove(ctx context.Context, id raft.ID) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
 	conf := n.Status().Configuration
 	switch {
 	case !conf.IsMember(id):

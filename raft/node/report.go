@@ -137,7 +137,7 @@ func (n *Node) takeReport(now time.Duration, from raft.ID, report *recovery.Repo
 	}
 	ours := n.cluster != 0 && report.Cluster == n.cluster
 	if !n.diverged(from) && n.contradicts(report) {
-		n.setForeign(func(m map[raft.ID]uint64) { m[from] = n.cluster })
+		n.setForeign(from, n.cluster)
 		n.core.PeerDown(now, from)
 	}
 	// With Repair, ignore evidence of loss from a server with a different history. Otherwise that server's return would

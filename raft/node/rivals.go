@@ -96,7 +96,7 @@ func (n *Node) watchHistory(now time.Duration) {
 // foreignServers returns Status.Foreign.
 func (n *Node) foreignServers() map[raft.ID]uint64 {
 	if len(n.recovery.rivals.All) == 0 {
-		return n.foreign
+		return maps.Clone(n.foreign)
 	}
 	all := map[raft.ID]uint64{}
 	for _, rival := range n.recovery.rivals.All {

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"bytes"
 	"errors"
 	"sync"
 	"time"
@@ -71,11 +72,11 @@ type sessionCommand struct {
 // NewClient returns a client that proposes at n. The parameter open is the command that opens a session. A command
 // fails with ErrOverloaded if its Seq would exceed its Done by window or more.
 func NewClient(n *Node, open []byte, window int) *Client {
-	return &Client{node: n, open: open, window: uint64(window)}
+	return &Client{node: n, open: bytes.Clone(open), window: uint64(window)}
 }
 
 // Propose assigns the next Stamp, calls encode to build the command with that Stamp, and proposes the command as
-// Node.ProposeFunc does. encode is called at most once, before done.
+// Node.ProposeFunc does. encode is called at most once, before done. It must return a new slice, which the log keeps.
 func (c *Client) Propose(encode func(Stamp) []byte, done func(Result, error)) {
 	c.propose(sessionCommand{encode: func(_ []byte, s Stamp) []byte { return encode(s) }, done: done})
 }
@@ -104,6 +105,7 @@ func (c *Client) propose(q sessionCommand) {
 	if q.deadline == 0 {
 		q.deadline = c.node.now() + ProposeTimeout
 	}
+	q.command = bytes.Clone(q.command) // the caller may reuse it before the session is open
 	c.waiting = append(c.waiting, q)
 	first := !c.opening
 	c.opening = true

@@ -1,6 +1,8 @@
 package node
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"tabraft/raft"
@@ -9,14 +11,13 @@ import (
 
 // status.go: the state of a server as callers can inspect it.
 
-// Status is the state of a server at one moment.
+// Status is the state of a server at one moment. It is a copy, so the caller may change its slices and maps.
 type Status struct {
 	raft.Status
 	Cluster uint64
 	// Now is the Clock's time at that moment.
 	Now time.Duration
-	// Foreign maps each server with another history that is connected, or tries to connect, to its cluster's id. It
-	// must not be changed.
+	// Foreign maps each server with another history that is connected, or tries to connect, to its cluster's id.
 	Foreign map[raft.ID]uint64
 	// StorageSilent is how long the oldest unfinished save has taken, or 0 if that is less than SlowSave.
 	StorageSilent time.Duration
@@ -48,10 +49,15 @@ func (n *Node) Status() Status {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	st := Status{Status: n.core.Status(), Cluster: n.cluster, Now: n.now(),
-		RemoveAfter: n.membership.policy.RemoveAfter, Removals: n.membership.due, Foreign: n.foreignServers()}
+		RemoveAfter: n.membership.policy.RemoveAfter, Removals: maps.Clone(n.membership.due),
+		Foreign: n.foreignServers()}
 	st.LastApplied, st.Outdated, st.Refused = n.applied, n.outdatedMembers(), n.refused.Load()
 	st.SnapshotBytes, st.SnapshotErr = n.snapshots.size, n.snapshots.err
 	st.Recovery, st.Silent = n.recovery.RecoveryStatus, n.serversIn(recovery.Phase.Silent)
+	conf, r := &st.Configuration, &st.Recovery
+	for _, ids := range []*[]raft.ID{&conf.Voters, &conf.Outgoing, &conf.Learners, &r.Waiting, &r.Mismatched} {
+		*ids = slices.Clone(*ids)
+	}
 	if n.applyWatch.slow {
 		st.ApplySilent = st.Now - n.applyWatch.since
 	}
@@ -61,10 +67,13 @@ func (n *Node) Status() Status {
 	return st
 }
 
-// Entries returns the entries that the log has between the indexes from and to, inclusive. The entries must not be
-// changed.
+// Entries returns a copy of the entries that the log has between the indexes from and to, inclusive.
 func (n *Node) Entries(from, to uint64) []raft.Entry {
 	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.core.Entries(from, to)
+	entries := slices.Clone(n.core.Entries(from, to))
+	n.mu.Unlock()
+	for i := range entries {
+		entries[i].Data = slices.Clone(entries[i].Data)
+	}
+	return entries
 }

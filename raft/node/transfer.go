@@ -39,6 +39,8 @@ type handover struct {
 //   - ErrNoLeader if there is no leader now,
 //   - raft.ErrTransferring if another transfer is in progress,
 //   - ErrNotTransferred if the server does not take over in time.
+//
+// It does nothing if ctx has ended before the call.
 func (n *Node) Transfer(ctx context.Context, target raft.ID) error {
 	return await(ctx, func(done func(error)) { n.call(func() { n.beginTransfer(target, done) }, done) })
 }

@@ -3,6 +3,7 @@ package node
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"strings"
 	"testing"
@@ -354,4 +355,17 @@ func TestSlowStateMachineRefusesTooManyCommands(t *testing.T) {
 			t.Errorf("%d applied, %d refused", len(c.awaitAgreement()), len(errs))
 		}
 	})
+}
+
+func TestOnlyALostSnapshotIsAReasonToMoveTheDirectory(t *testing.T) {
+	store := &memorySnapshots{files: map[string][]byte{}}
+	snapshot, err := StoreSnapshot(store, 5, func(io.Writer) error { return nil })
+	must.Succeed(t, err)
+	for cause, isLost := range map[error]bool{fs.ErrNotExist: true, errors.New("too many open files"): false} {
+		store.openErr = cause
+		_, err := openSnapshot(store, snapshot)
+		if !errors.Is(err, cause) || strings.Contains(err.Error(), "move the directory away") != isLost {
+			t.Errorf("after %q: %v", cause, err)
+		}
+	}
 }

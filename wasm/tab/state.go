@@ -118,6 +118,21 @@ func (s *Server) Log(from, to uint64) []view.LogEntry {
 		return []view.LogEntry{}
 	}
 	to = min(to-from, maxLog-1) + from
-	earlier := func() []raft.Entry { return inc.node.Entries(first, from-1) }
+	earlier := func() []raft.Entry { return inc.lastConfigurationEntries(first, from) }
 	return view.Log(inc.node.Entries(from, to), earlier, inc.machine.Repeated)
+}
+
+// lastConfigurationEntries returns a part of the log that has the last configuration from index first to before index
+// end, if there is one. It searches backward in parts, so that it never holds a copy of the whole log.
+func (inc *incarnation) lastConfigurationEntries(first, end uint64) []raft.Entry {
+	const part = 64
+	for end > first {
+		begin := end - min(part, end-first)
+		entries := inc.node.Entries(begin, end-1)
+		if slices.ContainsFunc(entries, func(e raft.Entry) bool { return e.Kind == raft.EntryConfiguration }) {
+			return entries
+		}
+		end = begin
+	}
+	return nil
 }
