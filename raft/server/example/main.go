@@ -16,6 +16,7 @@ import (
 	"net/http"
 	"os"
 	"strings"
+	"unicode/utf8"
 
 	"tabraft/raft/server"
 )
@@ -68,9 +69,14 @@ func main() {
 	}
 	http.HandleFunc("/{name}", func(w http.ResponseWriter, r *http.Request) {
 		name, owner := r.PathValue("name"), ""
+		command := name + " " + r.FormValue("for")
+		if strings.Contains(name, " ") || !utf8.ValidString(command) { // a snapshot's JSON would change other bytes
+			http.Error(w, "use UTF-8, and a name without spaces", http.StatusBadRequest)
+			return
+		}
 		err := s.ViewContext(r.Context(), func() { owner = state[name] })
 		if r.Method == http.MethodPost && owner == "" && err == nil {
-			result, failed := s.Propose(r.Context(), []byte(name+" "+r.FormValue("for")))
+			result, failed := s.Propose(r.Context(), []byte(command))
 			owner, err = string(result.Value), failed
 		}
 		if err != nil {

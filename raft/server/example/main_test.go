@@ -142,6 +142,14 @@ func TestClusterSurvivesLosingItsLeader(t *testing.T) {
 			t.Errorf("server %d gives blue to %s", id+1, got)
 		}
 	}
+	for _, path := range []string{"/caf%E9?for=Mia", "/red?for=Zo%EB", "/light%20blue?for=Mia"} {
+		answer, err := http.PostForm("http://"+c.client(1)+path, nil)
+		must.Succeed(t, err)
+		answer.Body.Close()
+		if answer.StatusCode != http.StatusBadRequest {
+			t.Errorf("%s: %s", path, answer.Status)
+		}
+	}
 	lost := c.leader()
 	c.kill(lost)
 	for id := range c.runs {
