@@ -58,7 +58,7 @@ type Config struct {
 	HeartbeatInterval time.Duration
 	// OnLeaderChange is called when this server learns of another leader or loses its leader, which also happens when
 	// the server stops. One goroutine makes the calls, in order, and the server does not wait for them. If the calls
-	// fall far behind, the oldest are skipped.
+	// fall far behind, the oldest are skipped. The last calls can come after Close has returned.
 	OnLeaderChange func(Leadership)
 	// AssumeRollback makes the server recover at each start, as if its directory had been replaced by an older copy.
 	// Then no acknowledged command is lost even if the disks of a minority are rolled back undetectably. The price is

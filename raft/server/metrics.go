@@ -12,7 +12,7 @@ import (
 
 // ServeMetrics is an HTTP handler for /metrics, in Prometheus's text format. The manual lists the metrics.
 func (s *Server) ServeMetrics(w http.ResponseWriter, _ *http.Request) {
-	st := s.Status()
+	st, isUp := s.Status(), s.Err() == nil
 	number := func(is bool) int {
 		if is {
 			return 1
@@ -23,9 +23,9 @@ func (s *Server) ServeMetrics(w http.ResponseWriter, _ *http.Request) {
 	write := func(name, help string, value any) {
 		fmt.Fprintf(&out, "# HELP %s %s\n# TYPE %[1]s gauge\n%[1]s %[3]v\n", name, help, value)
 	}
-	write("tabraft_up", "1, or 0 if the server has stopped.", number(s.Err() == nil))
-	write("tabraft_leader", "1 on the server that leads.", number(st.Role == raft.Leader))
-	write("tabraft_has_leader", "1 if this server knows a leader.", number(st.Leader != raft.None))
+	write("tabraft_up", "1, or 0 if the server has stopped.", number(isUp))
+	write("tabraft_leader", "1 on the server that leads.", number(isUp && st.Role == raft.Leader))
+	write("tabraft_has_leader", "1 if this server knows a leader.", number(isUp && st.Leader != raft.None))
 	write("tabraft_term", "Raft's term. It rises with each election.", st.Term)
 	write("tabraft_voters", "Servers that vote.", len(st.Configuration.Voters))
 	write("tabraft_log_index", "The last log entry here.", st.LastIndex)

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"runtime/debug"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -24,6 +26,7 @@ type Server struct {
 	certificates certificates
 	log          node.Logger
 	changes      leaderChanges
+	closing      sync.Mutex
 	close        []func() error // Close calls these in reverse order, after the node has stopped
 
 	// The state that was logged last. Only the node's event loop uses these fields.
@@ -141,6 +144,9 @@ func listen(network environment.Network, cfg tlsnet.Config) (*tlsnet.Transport, 
 // View is a linearizable read. It calls look once this server's state machine has applied everything that was committed
 // before the call. No command is applied while look runs, so look must not block. View fails with node.ErrNoLeader if
 // no leader answers within node.ProposeTimeout.
+//
+// look runs on the state machine's goroutine, so it must not call runtime.Goexit, as t.Fatal does. If it panics, View
+// logs the stack and panics with the same value, and the server keeps running.
 func (s *Server) View(look func()) error { return s.ViewContext(context.Background(), look) }
 
 // ViewContext is like View, but fails with the context's error if the context ends first. look is never called after
@@ -155,30 +161,50 @@ func (s *Server) view(ctx context.Context, look func(node.ReadResult)) error {
 	}
 	var decided atomic.Bool // set by whichever finishes first, the read or the context
 	done := make(chan error, 1)
+	var panicked any
 	s.ReadFunc(0, func(at node.ReadResult, err error) {
 		if !decided.Swap(true) && err == nil {
-			look(at)
+			panicked = s.catchPanic(func() { look(at) })
 		}
 		done <- err
 	})
+	var err error
 	select {
-	case err := <-done:
-		return err
+	case err = <-done:
 	case <-ctx.Done():
-		if decided.Swap(true) {
-			return <-done
+		if !decided.Swap(true) {
+			return ctx.Err()
 		}
-		return ctx.Err()
+		err = <-done
 	}
+	if panicked != nil {
+		panic(panicked)
+	}
+	return err
 }
 
-// Close stops the server. If it is the leader, it first hands leadership to another server.
+// catchPanic calls f, and returns the value with which it panicked, or nil. It logs the stack, because a new panic on
+// another goroutine does not show it.
+func (s *Server) catchPanic(f func()) (panicked any) {
+	defer func() {
+		if panicked = recover(); panicked != nil {
+			s.log.Warn("a read has panicked", "panic", panicked, "stack", string(debug.Stack()))
+		}
+	}()
+	f()
+	return nil
+}
+
+// Close stops the server. If it is the leader, it first hands leadership to another server. Close may be called
+// several times, also concurrently, and each call returns when the server has stopped.
 func (s *Server) Close() error {
 	s.HandOver()
 	return s.closeAll()
 }
 
 func (s *Server) closeAll() (err error) {
+	s.closing.Lock()
+	defer s.closing.Unlock()
 	for i := len(s.close) - 1; i >= 0; i-- {
 		err = errors.Join(err, s.close[i]())
 	}

@@ -1,0 +1,61 @@
+package server
+
+import (
+	"errors"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"tabraft/raft/testkit/tier"
+)
+
+func TestPanicInViewReachesItsCaller(t *testing.T) {
+	tier.Long(t)
+	m := startMembers(t, 1)[0]
+	thrown := errors.New("a bad request")
+	func() {
+		defer func() {
+			if got := recover(); got != thrown {
+				t.Errorf("recovered %v", got)
+			}
+		}()
+		t.Errorf("View returned %v", m.View(func() { panic(thrown) }))
+	}()
+	m.awaitLog("server_test.go") // the stack of the panic
+	m.write("blue")
+	m.want("blue")
+}
+
+func TestConcurrentCallsOfCloseCloseEverythingOnce(t *testing.T) {
+	tier.Long(t)
+	m := startMembers(t, 1)[0]
+	var closed atomic.Int32
+	m.close = append(m.close, func() error {
+		for range 1000 {
+			runtime.Gosched() // lets the other calls get here
+		}
+		closed.Add(1)
+		return nil
+	})
+	var calls sync.WaitGroup
+	for range 8 {
+		calls.Go(func() {
+			if err := m.Close(); err != nil || closed.Load() != 1 {
+				t.Errorf("Close returned %v after closing %d times", err, closed.Load())
+			}
+		})
+	}
+	calls.Wait()
+}
+
+func TestStoppedServerReportsNoLeader(t *testing.T) {
+	tier.Long(t)
+	m := startMembers(t, 1)[0]
+	m.Stop()
+	for _, name := range []string{"tabraft_up", "tabraft_leader", "tabraft_has_leader"} {
+		if value := m.metric(name); value != "0" {
+			t.Errorf("%s is %s", name, value)
+		}
+	}
+}
