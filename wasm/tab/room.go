@@ -24,13 +24,16 @@ const linkKey = kv.Hidden + "link"
 
 // NewLink rotates the room's key. It needs a quorum.
 func (s *Server) NewLink() error {
-	inc, err := s.running()
-	if err != nil {
-		return err
+	old, failed := s.doSync(kv.Command{Op: kv.Get, Key: linkKey}) // the local copy may lack earlier rotations
+	if failed != nil {
+		return failed
 	}
-	change := kv.Command{Op: kv.CAS, Key: linkKey, Value: s.currentRoom().RotateKey().Fragment()}
-	old, found := inc.machine.Get(linkKey)
-	change.Old, change.OldAbsent = old, !found
+	change := kv.Command{Op: kv.CAS, Key: linkKey, OldAbsent: old.Value == nil}
+	if old.Value != nil {
+		change.Old = *old.Value
+		s.changeRoom(change.Old) // so that the next key counts as newer than that one
+	}
+	change.Value = s.currentRoom().RotateKey().Fragment()
 	if _, err := s.doSync(change); err != nil && err.Code != CodeMismatch { // a mismatch is a concurrent rotation
 		return err
 	}

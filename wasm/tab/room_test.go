@@ -193,3 +193,19 @@ func TestCrashDuringNewLink(t *testing.T) {
 		})
 	}
 }
+
+func TestNewLinkOfAServerThatHasNotCaughtUp(t *testing.T) {
+	linkWorld(t, func(t *testing.T, w *world) {
+		servers := w.tabs(3, "broadcast")
+		behind := without(servers, w.awaitLeader(servers...))[0]
+		others := without(servers, behind)
+		behind.Faults().Isolate(true)
+		for range 2 {
+			must.Succeed(t, others[0].NewLink())
+			w.awaitLink(others...)
+		}
+		time.AfterFunc(time.Millisecond, func() { behind.Faults().Isolate(false) })
+		must.Succeed(t, behind.NewLink())
+		w.awaitLink(servers...)
+	})
+}
