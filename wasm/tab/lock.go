@@ -107,7 +107,8 @@ func (s *Server) Renew(key string) bool {
 	}
 }
 
-// Held returns a channel that is closed when this server holds the lock.
+// Held returns a channel that is closed when l is first in this server's copy of the queue. That copy may be stale, so
+// use Wait before any work that the lock protects.
 func (l *Lock) Held() <-chan struct{} { return l.held }
 
 // Lost returns a channel that is closed when the lock is released or may have been lost. The holder should then stop
@@ -147,9 +148,30 @@ func (l *Lock) deleteKey() {
 	})
 }
 
-// Wait waits until this server holds the lock, and returns the fencing token. If the timeout expires first, Wait
-// removes l from the lock's queue. The timeout may be 0 or [Forever].
+// Wait waits until the cluster has confirmed that this server holds the lock, and returns the fencing token. If the
+// timeout expires or the confirmation fails, Wait removes l from the lock's queue. The timeout may be 0 or [Forever].
 func (l *Lock) Wait(ctx context.Context, timeout time.Duration) (fence uint64, err error) {
+	if fence, err = l.waitUntilFirst(ctx, timeout); err != nil {
+		return 0, err
+	}
+	// A server that catches up passes through the state in which it was first, even if its entry has expired since.
+	entry, failed := l.inc.s.doSync(kv.Command{Op: kv.Get, Key: l.key})
+	if failed == nil && entry.Value == nil {
+		failed = lostPlace()
+	}
+	if failed != nil {
+		l.Unlock()
+		return 0, failed
+	}
+	return fence, nil
+}
+
+func lostPlace() *node.Failure {
+	return newFailure(CodeLost, "this page has lost its place in the queue for the lock")
+}
+
+// waitUntilFirst is Wait without the confirmation.
+func (l *Lock) waitUntilFirst(ctx context.Context, timeout time.Duration) (fence uint64, err error) {
 	var late <-chan time.Time
 	switch {
 	case timeout == 0 && !l.isFirst():
@@ -166,7 +188,7 @@ func (l *Lock) Wait(ctx context.Context, timeout time.Duration) (fence uint64, e
 		l.Unlock()
 		return 0, newFailure(CodeTaken, "another page has the lock")
 	}
-	return 0, newFailure(CodeLost, "this page has lost its place in the queue for the lock")
+	return 0, lostPlace()
 }
 
 // Forever is the timeout that never expires.
@@ -199,12 +221,13 @@ func (s *Server) findLock(key string) *Lock {
 	return inc.ephemeral.locks[key]
 }
 
-// WaitForLock calls Lock.Wait on the lock with the given key.
+// WaitForLock is like Lock.Wait for the lock with the given key, but leaves the confirmation to the page: see
+// www/src/client/lock.ts.
 func (s *Server) WaitForLock(key string, timeout time.Duration) (fence uint64, err error) {
 	if l := s.findLock(key); l != nil {
-		return l.Wait(context.Background(), timeout)
+		return l.waitUntilFirst(context.Background(), timeout)
 	}
-	return 0, newFailure(CodeLost, "this page has lost its place in the queue for the lock")
+	return 0, lostPlace()
 }
 
 // WaitForLoss waits until the lock with the given key is lost or released.

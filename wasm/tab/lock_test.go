@@ -289,3 +289,19 @@ func TestLockRequestTimesOut(t *testing.T) {
 		}
 	})
 }
+
+func TestWaitDoesNotTrustAStaleQueue(t *testing.T) {
+	virtualWorld(t, func(t *testing.T, w *world) {
+		all := w.tabs(3, "broadcast")
+		leader := w.awaitLeader(all...)
+		behind := without(all, leader)[0]
+		l := behind.lock("printer")
+		w.closed("it is first in its own copy", l.Held(), time.Second)
+		behind.Faults().Isolate(true)
+		leader.must(kv.Command{Op: kv.Delete, Key: l.Key()})
+		time.AfterFunc(time.Millisecond, func() { behind.Faults().Isolate(false) })
+		if fence, err := l.Wait(t.Context(), Forever); err == nil || FailureOf(err, "").Code != CodeLost {
+			t.Errorf("Wait returned the token %d and the error %v", fence, err)
+		}
+	})
+}
