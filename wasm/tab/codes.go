@@ -29,8 +29,8 @@ const (
 	// An open page, which the message names, is too old for the command, or the room has a newer `version` of this
 	// page's state machine. Not executed.
 	CodeOutdated = "outdated"
-	// This server is not running, or the machine is closed or deleted. Not executed, unless the command was in flight
-	// when it stopped.
+	// This server is not running, as after leave(), or the machine is closed or deleted. Not executed, unless the
+	// command was in flight when it stopped.
 	CodeStopped = "stopped"
 	// The state machine's reducer threw this error. Nothing changed.
 	CodeRejected = "rejected"

@@ -35,8 +35,58 @@ func (s *Server) Do(c kv.Command, done func(Result, *node.Failure)) {
 		done(Result{}, newFailure(CodeInvalid, err.Error()))
 		return
 	}
-	if !inc.queue.add(&queuedCommand{Command: c, done: done}) {
-		done(Result{}, nodeFailure(node.ErrOverloaded))
+	inc.submit(&queuedCommand{Command: c, done: done})
+}
+
+// Values are the values that some keys had at one moment. A key that did not exist has nil.
+type Values struct {
+	Result
+	Values map[string]*string `json:"values"`
+}
+
+// GetAll is a linearizable read of the given keys and, unless prefix is empty, of all keys with that prefix. It calls
+// done as Do does, and is ordered with writes of the given keys.
+func (s *Server) GetAll(keys []string, prefix string, done func(Values, *node.Failure)) {
+	inc, stopped := s.running()
+	if stopped != nil {
+		done(Values{}, stopped)
+		return
+	}
+	for _, key := range keys {
+		if err := (&kv.Command{Op: kv.Get, Key: key}).Check(); err != nil {
+			done(Values{}, newFailure(CodeInvalid, err.Error()))
+			return
+		}
+	}
+	inc.submit(&queuedCommand{Command: kv.Command{Op: kv.Get}, reads: keys, done: func(r Result, err *node.Failure) {
+		if err != nil {
+			done(Values{}, err)
+			return
+		}
+		done(Values{r, inc.lookUp(keys, prefix)}, nil) // the store does not change during the callback of a get
+	}})
+}
+
+func (inc *incarnation) lookUp(keys []string, prefix string) map[string]*string {
+	values := make(map[string]*string, len(keys))
+	for _, key := range keys {
+		values[key] = nil
+		if value, found := inc.machine.Get(key); found {
+			values[key] = &value
+		}
+	}
+	if prefix != "" {
+		for _, e := range inc.machine.Prefixed(prefix) {
+			values[e.Key] = &e.Value
+		}
+	}
+	return values
+}
+
+// submit queues a valid command.
+func (inc *incarnation) submit(c *queuedCommand) {
+	if !inc.queue.add(c) {
+		c.done(Result{}, nodeFailure(node.ErrOverloaded))
 	}
 	inc.queue.drain()
 }

@@ -1,6 +1,7 @@
 package tab
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -39,6 +40,8 @@ type queuedCommand struct {
 	since time.Duration
 	// restores is set if the command restores an ephemeral key, which is a kind of its own: see presence.go.
 	restores *kv.Write
+	// reads has the keys of Server.GetAll, whose command is a get without a key.
+	reads []string
 }
 
 // keyUse counts the commands in flight on one key, which are all of one kind.
@@ -50,6 +53,10 @@ type keyUse struct {
 
 // keys yields the keys that the command reads or writes.
 func (c *queuedCommand) keys(yield func(string) bool) {
+	if c.Op == kv.Get && c.Key == "" {
+		slices.Values(c.reads)(yield)
+		return
+	}
 	if c.Op != kv.Update {
 		yield(c.Key)
 		return

@@ -82,6 +82,29 @@ func machineAfterForcedCluster(t *testing.T, tb *tab) {
 	wantList(t, "abcdefh", tb)
 }
 
+func TestFrozenPageDoesNotBringADeletedMachineBack(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	host := startBrowser(t, browserOptions{}).open(appWith(t, ""))
+	waitQuorum(t, 1, host)
+	guest := startBrowser(t, browserOptions{}).open(host.state().Room.Link)
+	waitQuorum(t, 1, host, guest)
+	for _, recreates := range []bool{false, true} {
+		useList(guest)
+		guest.eval(`list.dispatch("a")`, nil)
+		guest.eval(`void document.dispatchEvent(new Event("freeze"))`, nil)
+		host.eval(`tabraft.deleteMachine("list")`, nil)
+		if recreates {
+			useList(host)
+			host.eval(`list.dispatch("b")`, nil)
+		}
+		guest.eval(`document.dispatchEvent(new Event("resume")); void list.dispatch("c").catch(() => {})`, nil)
+		waitTrue(t, guest, "the machine to stop", gatherTimeout, `list.error?.code === "stopped"`)
+	}
+	host.eval(`list.dispatch("d")`, nil)
+	wantList(t, "bd", host)
+}
+
 // Native servers store a state machine's data, although they do not have its reducer.
 func TestPeersKeepAMachine(t *testing.T) {
 	tier.Nightly(t)

@@ -47,6 +47,7 @@ type arguments struct {
 	WaitMs   *float64 // for a lock; nil means no timeout
 	Watch    uint64   // the page's id of a watch
 	Prefix   string   // a key prefix
+	Keys     []string
 	// Change is a partial object: omitted fields keep their values.
 	Change json.RawMessage
 }
@@ -82,15 +83,16 @@ var queries = map[string]call{
 	// entries(): Promise<Record<string, string>>
 	//
 	// Resolves to this server's copy of the key-value store. It includes this page's acknowledged writes, but unlike
-	// get() it may be stale.
+	// get() it may be stale. It does not wait until the room has admitted the page, so a new page may find no keys.
 	"entries": {do: func(s *tab.Server, _ arguments) (any, error) {
 		return s.Map().Entries(), nil
 	}},
 	// watch(prefix: string, fn: (entries: Record<string, string>, replaced?: Kept) => void): () => void
 	//
-	// Calls `fn` with all entries whose keys start with `prefix`: once this server has them, and after each change. An
-	// updateAll() appears atomically. When another history replaces the page's, `replaced` is the previous one's
-	// archive. Returns a function that unsubscribes.
+	// Calls `fn` with all entries whose keys start with `prefix`: once this server has them, and when they have
+	// changed. It shows states and may merge changes, so a key that exists briefly may never appear. An updateAll()
+	// appears atomically. When another history replaces the page's, `replaced` is the previous one's archive. Returns a
+	// function that unsubscribes.
 
 	// watch(prefix: string, fn: (changes: Record<string, string | null>, replaced?: Kept) => void, options: { changes: true }): () => void
 	//
@@ -110,6 +112,16 @@ var queries = map[string]call{
 	//
 	// Calls `fn` for each event of this kind. Returns a function that unsubscribes.
 	"listen": {local: func(p *page, a arguments) { p.listen(a.Kind, a.On) }}, // subscribes to a frequent event
+	// getAll is a linearizable read of several keys at one moment, for updateAll() and for machines.
+	"getAll": {start: func(s *tab.Server, a arguments, done func(any, error)) {
+		s.GetAll(a.Keys, a.Prefix, func(values tab.Values, err *node.Failure) {
+			if err != nil {
+				done(nil, err)
+				return
+			}
+			done(values, nil)
+		})
+	}},
 	// first returns a preview of the key-value store for the page's table: the number of keys, and the first entries in
 	// key order.
 	"first": {do: func(s *tab.Server, _ arguments) (any, error) {
@@ -159,8 +171,8 @@ var commands = map[string]kv.Command{
 
 	// updateAll(keys: string[], fn: (values: Record<string, string | null>) => Change<Record<string, string | null>>): Promise<Updated>
 	//
-	// An optimistic transaction: like update(), for several keys. The result of `fn` is written atomically, and only
-	// if none of `keys` has changed.
+	// An optimistic transaction: like update(), for several keys. `fn` gets their values at one moment. Its result is
+	// written atomically, and only if none of `keys` has changed.
 	"update": {Op: kv.Update},
 	// putWhileOpen(key: string, value: string): Promise<Result>
 	//
@@ -176,12 +188,13 @@ var commands = map[string]kv.Command{
 
 	// lock<T>(name: string, fn: (held: Held) => T | Promise<T>, options: { waitMs: number }): Promise<T>
 	//
-	// Waits at most `waitMs` milliseconds for the lock, and then fails with `taken`. 0 does not wait.
+	// Waits at most `waitMs` milliseconds for the lock, and then fails with `taken`. 0 does not wait. The time starts
+	// once the room has stored the request, so without a leader the call takes longer, or fails with `no-leader`.
 
 	// lead(name: string, fn: (held: Held) => unknown): () => void
 	//
 	// Leader election: calls `fn` in one of the pages that call it. Fails over to the next if that page closes, is
-	// blocked for 10 s, or its `fn` throws. Returns a function that resigns.
+	// blocked for 10 s, or its `fn` throws, which is logged. Returns a function that resigns, as leave() does.
 	//
 	// A page remains leader after its `fn` has returned.
 
@@ -270,7 +283,7 @@ var controls = map[string]call{
 	}},
 	// remove(id: string): Promise<void>
 	//
-	// Removes a server, unless it is the only voter.
+	// Removes a server, unless it is the only voter. A page that the room has not admitted yet knows no server.
 	"remove": {blocks: true, needsID: true, do: func(s *tab.Server, a arguments) (any, error) {
 		ctx, cancel := context.WithTimeout(context.Background(), removeTimeout*time.Duration(s.Teaching().Slow))
 		defer cancel()

@@ -532,11 +532,12 @@ export interface Tabraft {
    * compacted. */
   log(from: number, to: number): Promise<LogEntry[]>;
   /** Resolves to this server's copy of the key-value store. It includes this page's acknowledged writes, but unlike
-   * get() it may be stale. */
+   * get() it may be stale. It does not wait until the room has admitted the page, so a new page may find no keys. */
   entries(): Promise<Record<string, string>>;
-  /** Calls `fn` with all entries whose keys start with `prefix`: once this server has them, and after each change. An
-   * updateAll() appears atomically. When another history replaces the page's, `replaced` is the previous one's
-   * archive. Returns a function that unsubscribes. */
+  /** Calls `fn` with all entries whose keys start with `prefix`: once this server has them, and when they have
+   * changed. It shows states and may merge changes, so a key that exists briefly may never appear. An updateAll()
+   * appears atomically. When another history replaces the page's, `replaced` is the previous one's archive. Returns a
+   * function that unsubscribes. */
   watch(prefix: string, fn: (entries: Record<string, string>, replaced?: Kept) => void): () => void;
   /** After the first call, passes only the changed keys, with `null` for deleted ones. The cost of a change is
    * independent of the number of keys. */
@@ -566,8 +567,8 @@ export interface Tabraft {
    *
    * If `fn` returns undefined, the key is left unchanged. */
   update(key: string, fn: (value: string | null) => Change<string | null>): Promise<Result>;
-  /** An optimistic transaction: like update(), for several keys. The result of `fn` is written atomically, and only
-   * if none of `keys` has changed. */
+  /** An optimistic transaction: like update(), for several keys. `fn` gets their values at one moment. Its result is
+   * written atomically, and only if none of `keys` has changed. */
   updateAll(keys: string[], fn: (values: Record<string, string | null>) => Change<Record<string, string | null>>): Promise<Updated>;
   /** Sets an ephemeral key, which is deleted when this page closes or is unreachable for some seconds. A page that
    * was only suspended restores it, unless another page has set it.
@@ -577,10 +578,11 @@ export interface Tabraft {
   /** Acquires the distributed lock `name`, calls `fn`, and releases the lock when `fn` settles. Pages acquire it in
    * FIFO order, each with a higher fencing token. */
   lock<T>(name: string, fn: (held: Held) => T | Promise<T>): Promise<T>;
-  /** Waits at most `waitMs` milliseconds for the lock, and then fails with `taken`. 0 does not wait. */
+  /** Waits at most `waitMs` milliseconds for the lock, and then fails with `taken`. 0 does not wait. The time starts
+   * once the room has stored the request, so without a leader the call takes longer, or fails with `no-leader`. */
   lock<T>(name: string, fn: (held: Held) => T | Promise<T>, options: { waitMs: number }): Promise<T>;
   /** Leader election: calls `fn` in one of the pages that call it. Fails over to the next if that page closes, is
-   * blocked for 10 s, or its `fn` throws. Returns a function that resigns.
+   * blocked for 10 s, or its `fn` throws, which is logged. Returns a function that resigns, as leave() does.
    *
    * A page remains leader after its `fn` has returned. */
   lead(name: string, fn: (held: Held) => unknown): () => void;
@@ -611,7 +613,7 @@ export interface Tabraft {
   transfer(id: string): Promise<void>;
   /** Takes a snapshot, and resolves when it is durable. `index` is its last included index. */
   snapshot(): Promise<{ index: number }>;
-  /** Removes a server, unless it is the only voter. */
+  /** Removes a server, unless it is the only voter. A page that the room has not admitted yet knows no server. */
   remove(id: string): Promise<void>;
   /** Rotates the room's key, which invalidates the old invite link. Offline servers need the new link to return. */
   newLink(): Promise<void>;

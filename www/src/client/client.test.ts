@@ -288,3 +288,23 @@ test("lock() passes its timeout to the server", async (t) => {
   await answer({});
   await refused;
 });
+
+test("an event reaches only the listeners that were there before it, and still are", () => {
+  const { client, receive } = setUp();
+  const heard: string[] = [];
+  client.on("state", () => {
+    heard.push("first");
+    stopSecond();
+    client.on("state", () => heard.push("added"));
+  });
+  const stopSecond = client.on("state", () => heard.push("removed"));
+  receive({ state: {} });
+  assert.deepEqual(heard, ["first"]);
+});
+
+test("updateAll() reads all its keys with one call, so that they are of one moment", async () => {
+  const { client, batches } = setUp();
+  void client.updateAll(["a", "b"], () => undefined);
+  await Promise.resolve();
+  assert.deepEqual(batches, [["1", "getAll", `{"keys":["a","b"]}`, "", ""]]);
+});

@@ -4,13 +4,26 @@
 // Each message has a high fixed cost, so all calls made in one event loop task go into one message, and so do all
 // results of one iteration of the server's loop.
 
-import type { Definition, Events, Failure, Held, Kept, LogEntry, Machine, Result, State, Tabraft } from "./api";
+import type {
+  Definition,
+  Events,
+  Failure,
+  Held,
+  Kept,
+  LogEntry,
+  Machine,
+  Result,
+  State,
+  Tabraft,
+  Updated,
+} from "./api";
+import { lead, lock } from "./lock";
 import { Requests } from "./requests";
 import { deleteMachine } from "./machine/delete";
 import { machine, type Host } from "./machine/machine";
 import { readMachine } from "./machine/read";
 import { Replacements } from "./status";
-import { failure, callGuarded, lead, lock, retry, toText, update, updateAll, type Server, type Update } from "./store";
+import { failure, callGuarded, retry, toText, update, updateAll, type Server, type Update } from "./store";
 import { toSortedObject, Watches, type Changes } from "./watch";
 
 /** One message from the server. */
@@ -94,8 +107,13 @@ export class Client implements Tabraft {
   #watches = new Watches((name, args) => void this.#readLocally(name, args).catch(() => {}));
   /** The unfinished putWhileOpen() of each key. A later write of the key ends its retries, which would overtake it. */
   #retrying = new Map<string, Update>();
+  #left = new AbortController();
+  /** True from the replacement of the server until the new one has sent its first message. */
+  #isRestarting = false;
   #server: Server = {
+    left: this.#left.signal,
     get: (key) => this.get(key),
+    getAll: (keys) => this.#getAll(keys),
     call: (name, args) => this.#call(name, args),
     write: (writes) => this.#update(writes),
   };
@@ -103,6 +121,7 @@ export class Client implements Tabraft {
     state: () => this.#state,
     onState: (changed) => this.on("state", changed),
     get: async (key) => (await this.get(key)).value,
+    getPrefixed: async (prefix) => ((await this.#call("getAll", { prefix })) as Updated).values,
     append: async (log, entry) => {
       const { value } = await this.#send("append", log, entry, "");
       this.#noteStored();
@@ -142,6 +161,7 @@ export class Client implements Tabraft {
   open(post: (calls: string) => void, isResumed = false): void {
     this.#rejectPending("a new server has taken the place of the one that was asked");
     this.#post = post;
+    this.#isRestarting = this.#state !== undefined;
     // The last state may be hours old, and another tab may have taken that server over.
     if (isResumed) this.#state &&= { ...this.#state, role: "stopped", leader: "" };
     for (const kind of frequent) if (this.#listeners.get(kind)?.size) this.#callAndForget("listen", { kind, on: true });
@@ -153,6 +173,7 @@ export class Client implements Tabraft {
   /** Handles a message from the server. The state is applied first, since answers and events refer to it. */
   receive(text: string): void {
     const batch = JSON.parse(text) as Batch;
+    this.#isRestarting = false;
     if (batch.log) this.#logTail = batch.log;
     if (batch.state) {
       this.#state = batch.state;
@@ -178,6 +199,7 @@ export class Client implements Tabraft {
   /** Marks the server as stopped, and rejects all pending and future calls. Pending ones may have taken effect. */
   end(message: string, details: string): void {
     this.#stopReason = message;
+    this.#left.abort(failure("stopped", message));
     this.#rejectPending(message);
     this.#emit("end", { message, details });
   }
@@ -341,14 +363,17 @@ export class Client implements Tabraft {
   }
 
   async leave(): Promise<void> {
-    if (this.#state?.voting?.host) {
+    const message = "this page has left the cluster";
+    this.#left.abort(failure("stopped", message));
+    // A new server can replace this one at any moment, as on a return from the back/forward cache. Then these calls
+    // fail, and the new server is stopped before it has entered the room.
+    if (this.#state?.voting?.host && !this.#isRestarting) {
       this.#emit("resigning", null);
-      // The call fails if a new server has replaced this one.
       await atMost(resignTimeout, this.#call("resign")).catch(() => {});
     }
-    await atMost(leaveTimeout, this.#call("leave"));
+    if (!this.#isRestarting) await atMost(leaveTimeout, this.#call("leave")).catch(() => {});
     this.#stop();
-    this.end("this page has left the cluster", "");
+    if (this.#stopReason === undefined) this.end(message, "");
   }
 
   /** Immediately notifies the server of a page event: "hidden", "retry" or "leave". */
@@ -368,7 +393,17 @@ export class Client implements Tabraft {
   }
 
   #emit(kind: string, data: unknown): void {
-    for (const fn of this.#listeners.get(kind) ?? []) callGuarded(() => fn(data as never));
+    const all = this.#listeners.get(kind);
+    if (!all) return;
+    // A listener that is added meanwhile must not get this event, or one that subscribes again would get it forever.
+    for (const fn of [...all]) if (all.has(fn)) callGuarded(() => fn(data as never));
+  }
+
+  async #getAll(keys: string[]): Promise<Updated> {
+    if (keys.length === 0) return { values: {}, index: 0, term: 0 };
+    if (keys.length > 1) return (await this.#call("getAll", { keys })) as Updated;
+    const { value, index, term } = await this.get(keys[0]); // a command is cheaper than a call: see #queue
+    return { values: { [keys[0]!]: value }, index, term };
   }
 
   /** Sends a key-value command. The answer contains the value that the command found under the key. */

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Held } from "./api";
-import { failure, lead, lock, update, updateAll, type Server } from "./store";
+import { lead, lock } from "./lock";
+import { failure, update, updateAll, type Server } from "./store";
 
 /** A page's entry in the queue of a lock. */
 interface QueueEntry {
@@ -23,8 +24,13 @@ class Cluster {
     else this.values.set(key, value);
   }
 
-  server(): Server {
+  server(left = new AbortController().signal): Server {
     return {
+      left,
+      getAll: async (keys) => {
+        const values = Object.fromEntries(keys.map((key) => [key, this.values.get(key) ?? null]));
+        return { values, index: this.#index, term: 1 };
+      },
       get: async (key) => ({ value: this.values.get(key) ?? null, index: this.#index, term: 1 }),
       write: async ({ checks = {}, writes }) => {
         for (const [key, value] of Object.entries(checks)) {
@@ -192,19 +198,77 @@ test("lead() runs in one page at a time, and fails over to the next", async () =
   assert.equal(cluster.values.size, 0);
 });
 
-test("lead() logs an invalid write of its function, and calls it again", async (t) => {
+const nextTask = () => new Promise(setImmediate);
+
+test("lead() logs whatever its function throws, and calls it again", async (t) => {
   const logged = t.mock.method(console, "error", () => undefined);
   t.mock.timers.enable({ apis: ["setTimeout"] });
-  let calls = 0;
-  const end = lead(new Cluster().server(), "poll", () => {
-    if (++calls === 1) throw failure("invalid", "no key");
-  });
-  while (calls < 2) {
-    await new Promise((done) => {
-      setImmediate(done);
+  const { proxy, revoke } = Proxy.revocable({}, {});
+  revoke();
+  for (const thrown of [failure("invalid", "no key"), undefined, null, new DOMException("", "AbortError"), proxy]) {
+    let calls = 0;
+    const resign = lead(new Cluster().server(), "poll", () => {
+      if (++calls === 1) throw thrown;
     });
+    await nextTask();
     t.mock.timers.tick(1000);
+    await nextTask();
+    assert.equal(calls, 2);
+    assert.ok(logged.mock.calls.some(({ arguments: [value] }) => value === thrown));
+    resign();
   }
-  assert.ok(logged.mock.calls.some(({ arguments: [error] }) => (error as Error).message === "no key"));
-  end();
+});
+
+test("lead() does not log the abort that its resignation causes", async (t) => {
+  const logged = t.mock.method(console, "error", () => undefined);
+  const resign = lead(new Cluster().server(), "poll", ({ signal }) => {
+    return new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
+  });
+  await nextTask();
+  resign();
+  await nextTask();
+  assert.equal(logged.mock.callCount(), 0);
+});
+
+test("no function starts after its page has resigned or left, at any step of the acquisition", async () => {
+  const ways: Record<string, (server: Server, fn: () => void, leave: () => void) => () => void> = {
+    resign: (server, fn) => lead(server, "l", fn),
+    "leave during lead()": (server, fn, leave) => {
+      lead(server, "l", fn);
+      return leave;
+    },
+    "leave during lock()": (server, fn, leave) => {
+      lock(server, "l", fn).catch(() => {});
+      return leave;
+    },
+  };
+  for (const [way, begin] of Object.entries(ways)) {
+    for (let steps = 0, hasStarted = false; !hasStarted; steps++) {
+      const cluster = new Cluster(),
+        left = new AbortController();
+      const start = () => void (hasStarted = true);
+      const end = begin(cluster.server(left.signal), start, () => left.abort());
+      for (let i = 0; i < steps; i++) await undefined;
+      const hadStarted: boolean = hasStarted;
+      end();
+      await nextTask();
+      assert.deepEqual([hasStarted, cluster.values.size], [hadStarted, 0], `${way} after ${steps} steps`);
+    }
+  }
+});
+
+test("a lock that only a stale copy grants is lost before its function starts", async () => {
+  const cluster = new Cluster();
+  const acquired = lock(cluster.server(), "l", () => assert.fail("the function has started"));
+  cluster.values.clear(); // the room has deleted the entry, and the server's queue still has it
+  await assert.rejects(acquired, { code: "lost" });
+});
+
+test("an update that writes nothing also fails once its lock is lost", async () => {
+  const cluster = new Cluster();
+  const acquired = lock(cluster.server(), "l", ({ update }) => {
+    cluster.values.clear();
+    return update("job", () => undefined);
+  });
+  await assert.rejects(acquired, { code: "lost" });
 });

@@ -1,7 +1,6 @@
-// Optimistic updates and locks, built on reads and conditional writes. The server keeps each lock's queue: see
-// raft/kv/lock.go.
+// Optimistic updates, built on reads and conditional writes.
 
-import type { Change, Failure, Held, Result, Updated } from "./api";
+import type { Change, Failure, Result, Updated } from "./api";
 
 type Values = Record<string, string | null>;
 
@@ -15,11 +14,15 @@ export interface Update {
   whileOpen?: boolean;
 }
 
-/** The server calls that this file needs. */
+/** The server calls that updates and locks need. */
 export interface Server {
   get(key: string): Promise<Result>;
+  /** Reads several keys at one moment. */
+  getAll(keys: string[]): Promise<Updated>;
   write(update: Update): Promise<{ index: number; term: number }>;
   call(name: string, args?: object): Promise<unknown>;
+  /** Aborts when the page begins to leave its room, or its server stops permanently. */
+  left: AbortSignal;
 }
 
 /** The lock that fences an update. `key` is its entry in the lock's queue, and `signal` aborts if the lock is lost. */
@@ -32,10 +35,10 @@ interface Fence {
 const maxBackoff = 200;
 
 /** The delay before a failed call is retried, in milliseconds. */
-const retryDelay = 1000;
+export const retryDelay = 1000;
 
 /** The codes of failures that persist until the user acts. */
-const needsUser = ["outdated", "refused"];
+export const needsUser = ["outdated", "refused"];
 
 export function failure(code: string, message: string): Error {
   return Object.assign(new Error(message), { code });
@@ -89,6 +92,8 @@ export async function retry<T>(call: () => Promise<T>, isWanted: () => boolean):
   }
 }
 
+const lostLock = () => failure("lost", "this page has lost the lock; nothing was changed");
+
 /**
  * Reads keys, passes their values to `fn`, and writes its result, retrying on conflicts. With `held`, it writes only
  * while the page holds that lock.
@@ -99,20 +104,21 @@ export async function updateAll(
   fn: (values: Values) => Change<Values>,
   held?: Fence,
 ): Promise<Updated> {
+  const names = keys.map(toText);
   for (let attempt = 0; ; attempt++) {
-    if (held?.signal.aborted) throw failure("lost", "this page has lost the lock; nothing was changed");
-    const found = await Promise.all(keys.map((key) => server.get(key)));
-    const before = Object.fromEntries(keys.map((key, i) => [key, found[i]!.value]));
+    if (held?.signal.aborted) throw lostLock();
+    const { values: found, index, term } = await server.getAll(held ? [...names, held.key] : names);
+    if (held && found[held.key] === null) throw lostLock();
+    const before = Object.fromEntries(names.map((key) => [key, found[key] ?? null]));
     const writes = Object.fromEntries(
       Object.entries((await fn({ ...before })) ?? {})
         .map(([key, value]) => [toText(key), value === null ? null : toText(value)] as const)
         .filter(([key, value]) => !(key in before) || before[key] !== value),
     );
     const values = { ...before, ...writes };
-    const { index, term } = found.reduce((a, b) => (a.index > b.index ? a : b), { index: 0, term: 0 });
     if (Object.keys(writes).length === 0) return { values, index, term };
     try {
-      return { values, ...(await server.write({ checks: held ? { ...before, [held.key]: "" } : before, writes })) };
+      return { values, ...(await server.write({ checks: found, writes })) };
     } catch (error) {
       if ((error as { code?: string }).code !== "mismatch") throw error;
       await sleep(Math.random() * Math.min(maxBackoff, 2 ** attempt));
@@ -136,90 +142,4 @@ export async function update(
     held,
   );
   return { value: values[key]!, index, term };
-}
-
-/**
- * The wait for a lock ends after `waitMs`, or when `end` is aborted. If `leased` is set, the lock is released when the
- * page's main thread is blocked for too long: see wasm/tab/lock.go.
- */
-interface LockOptions {
-  waitMs?: number | undefined;
-  end?: AbortSignal;
-  leased?: boolean;
-}
-
-/** Acquires a lock, calls `fn`, and releases the lock when the result of `fn` has settled. Rejects on a timeout. */
-export async function lock<T>(
-  server: Server,
-  name: string,
-  fn: (held: Held) => T | Promise<T>,
-  { waitMs, end, leased }: LockOptions = {},
-): Promise<T> {
-  const key = (await server.call("lock", { name, on: leased })) as string;
-  if (leased) renew(server, key).catch(() => {});
-  const unlock = () => server.call("unlock", { name: key }).catch(() => {}); // a stopped server holds no locks
-  end?.addEventListener("abort", unlock);
-  if (end?.aborted) await unlock();
-  try {
-    const fence = (await server.call("held", { name: key, waitMs })) as number;
-    const lost = new AbortController();
-    const { signal } = lost;
-    const abort = () => lost.abort(failure("lost", "this page has lost the lock"));
-    server.call("lost", { name: key }).then(abort, abort);
-    const mine = { key, signal };
-    return await fn({
-      fence,
-      signal,
-      update: (of, change) => update(server, of, change, mine),
-      updateAll: (of, change) => updateAll(server, of, change, mine),
-    });
-  } finally {
-    end?.removeEventListener("abort", unlock);
-    await unlock();
-  }
-}
-
-async function renew(server: Server, key: string): Promise<void> {
-  while (await server.call("renew", { name: key }));
-}
-
-/**
- * Calls `fn` each time this page acquires a lock, and keeps the lock after `fn` returns. If `fn` throws, the lock
- * passes to the next page. Returns a function that resigns.
- */
-export function lead(server: Server, name: string, fn: (held: Held) => unknown): () => void {
-  const end = new AbortController();
-  const ended = new Promise<void>((done) => {
-    end.signal.addEventListener("abort", () => done());
-  });
-  let begun = false;
-  const keep = async (held: Held) => {
-    const signal = AbortSignal.any([held.signal, end.signal]);
-    const over = new Promise<void>((done) => {
-      signal.addEventListener("abort", () => done());
-    });
-    begun = true;
-    await fn({ ...held, signal });
-    await over;
-  };
-  void (async () => {
-    let reported = "";
-    while (!end.signal.aborted) {
-      begun = false;
-      try {
-        await lock(server, name, keep, { end: end.signal, leased: true });
-      } catch (error) {
-        const code = (error as { code?: string }).code;
-        if (code === "invalid" && !begun) throw error; // the lock's name is invalid
-        const { message } = error as Error;
-        // Log errors of fn, and failures that need the user, such as an old page that must be reloaded.
-        if (code === undefined || code === "invalid" || (needsUser.includes(code) && message !== reported)) {
-          console.error(error);
-        }
-        reported = message;
-        await Promise.race([sleep(retryDelay), ended]);
-      }
-    }
-  })();
-  return () => end.abort();
 }

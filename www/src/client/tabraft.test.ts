@@ -94,6 +94,22 @@ test("no new server starts after leave(), even if the page is restored from the 
   );
 });
 
+for (const steps of ["leave pagehide pageshow", "pagehide pageshow leave", "leave pagehide timeout pageshow"]) {
+  test(`no server runs after: ${steps}`, async (t) => {
+    t.mock.timers.enable({ apis: ["setTimeout"] });
+    const client = setUp();
+    let left: Promise<void> | undefined;
+    for (const step of steps.split(" ")) {
+      if (step === "leave") left = client.leave();
+      else if (step === "timeout") t.mock.timers.runAll();
+      else page.dispatchEvent(new Event(step));
+      await new Promise(setImmediate);
+    }
+    assert.ok(IdleWorker.all.every(({ ended }) => ended));
+    await left;
+  });
+}
+
 test("a page restored from the back/forward cache restarts its server in the same room", () => {
   setUp();
   IdleWorker.all[0]!.tell({ events: [{ kind: "remember", data: { key: "tabraft/r", value: "id" } }] });

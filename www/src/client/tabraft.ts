@@ -49,7 +49,7 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
     while (performance.now() < until); // the servers keep running in their Workers
     stop();
     extras.stop();
-    onReturn(() => begin(cause));
+    stop = onReturn(() => begin(cause));
   }
 
   /** Returns the configuration for the next server. */
@@ -100,8 +100,9 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
 /**
  * Calls `returned` once, at the first event that shows that the page runs again. Browsers differ in which of these
  * events they have. The listeners capture, so that they run before those in which the application makes calls.
+ * Returns a function that cancels the wait.
  */
-function onReturn(returned: () => void): void {
+function onReturn(returned: () => void): () => void {
   const waiting = new AbortController(),
     options = { capture: true, signal: waiting.signal };
   const done = () => {
@@ -111,6 +112,7 @@ function onReturn(returned: () => void): void {
   document.addEventListener("resume", done, options);
   document.addEventListener("visibilitychange", () => document.hidden || done(), options); // it also follows pagehide
   window.addEventListener("pageshow", done, options);
+  return () => waiting.abort();
 }
 
 /** Reports whether somebody has stopped the server on purpose, which a thaw must not undo. */

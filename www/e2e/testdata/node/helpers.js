@@ -5,8 +5,8 @@ import { createRoom } from "tabraft/testing";
 export const counter = { initial: { n: 0 }, reduce: ({ n }, by) => ({ n: n + by }) };
 export const list = { initial: [], reduce: (all, item) => [...all, item] };
 
-export async function roomOf(t, members = 3) {
-  const room = await createRoom({ members });
+export async function roomOf(t, members = 3, quorum = "fixed") {
+  const room = await createRoom({ members, quorum });
   t.after(room.close);
   return room;
 }

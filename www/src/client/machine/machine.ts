@@ -4,9 +4,10 @@
 
 import type { Definition, Failure, Machine, MachineStatus, State } from "../api";
 import { Replacements, roomStatus, stoppedStatus } from "../status";
-import { failure, callGuarded, type Update } from "../store";
+import { failure, callGuarded, retry, type Update } from "../store";
 import type { Listener } from "../watch";
-import { encodeEntry, Log, type Entry, type Notes } from "./log";
+import { Generation } from "./generation";
+import { encodeEntry, Log, type Entry, type Notes, type Snapshot } from "./log";
 import { Outbox } from "./outbox";
 import { Presence } from "./presence";
 import { Replica, type Owner } from "./replica";
@@ -19,6 +20,8 @@ export interface Host {
   onState(changed: () => void): () => void;
   /** A linearizable read. */
   get(key: string): Promise<string | null>;
+  /** A linearizable read of all keys with a prefix. */
+  getPrefixed(prefix: string): Promise<Record<string, string | null>>;
   /** Resolves to the number of the new entry. */
   append(log: string, entry: string): Promise<number>;
   write(update: Update): Promise<unknown>;
@@ -73,6 +76,13 @@ class Instance<S, A> {
   #outbox: Outbox<S>;
   /** undefined once the instance has stopped following the log. */
   #replica: Replica<S, A> | undefined;
+  #generation = new Generation();
+  /** True if the page's copy of the log is as new as the room's answer: see generation.ts. */
+  #isCurrent = false;
+  /** A failure of the replica on a copy that was not current. It may concern a machine that has been deleted. */
+  #staleFailure: Error | undefined;
+  /** True once the page's present server has sent its copy of the log. */
+  #hasCopy = false;
   #unwatch = () => {};
   #unsubscribes: (() => void)[];
   #deletePresenceKey: (() => void) | undefined;
@@ -91,7 +101,8 @@ class Instance<S, A> {
     this.#outbox = new Outbox({
       append: (token, actions, notes) => this.#append(token, actions, { device: this.status.device, ...notes }),
       notes: () => this.#notes(),
-      probe: () => host.get(this.#log.key),
+      isCurrent: () => this.#isCurrent,
+      probe: () => this.#askRoom(),
       idle: () => this.#isClosed && this.#release(),
     });
     this.#unsubscribes = [
@@ -142,28 +153,74 @@ class Instance<S, A> {
   }
 
   /**
-   * Starts a replica from the snapshot. This is repeated whenever a new server replaces the page's server, since the
+   * Follows the log from its snapshot. This is repeated whenever a new server replaces the page's server, since the
    * new server's log may differ.
    */
   #restart(): void {
     this.#stopReplica();
+    this.#generation.unconfirm();
+    this.#hasCopy = this.#isCurrent = false;
+    this.#startReplica();
+    this.#unwatch = this.host.watch(this.#log.prefix, (values, changed) => {
+      this.#log.values = values;
+      const hasChanged = this.#presence.update(this.#hasCopy ? changed.keys() : undefined);
+      this.#hasCopy = true;
+      if (hasChanged) this.#updateStatus();
+      this.#catchUp();
+    });
+    const replica = this.#replica,
+      needsAnswer = () => this.#replica === replica && !this.#generation.isConfirmed;
+    retry(() => this.#askRoom(), needsAnswer).catch(() => {});
+  }
+
+  #startReplica(): void {
+    this.#replica?.close();
+    this.#staleFailure = undefined;
     this.#outbox.advanceTo(-1);
     if (this.#outbox.isStored) this.#outbox.rejectUncertain();
     const owner: Owner<S> = {
       write: this.host.write,
       announce: () => this.#append("", []),
       publish: (state) => this.#publish(state),
-      fail: (why) => this.#fail(why),
+      fail: (why) => {
+        if (this.#isCurrent) this.#fail(why);
+        else this.#staleFailure = why;
+      },
     };
-    const replica = (this.#replica = new Replica(this.rules, this.#log, this.#outbox, owner));
-    let isFirst = true;
-    this.#unwatch = this.host.watch(this.#log.prefix, (values, changed) => {
-      this.#log.values = values;
-      const hasChanged = this.#presence.update(isFirst ? undefined : changed.keys());
-      isFirst = false;
-      if (hasChanged) this.#updateStatus();
-      replica.catchUp();
-    });
+    this.#replica = new Replica(this.rules, this.#log, this.#outbox, owner);
+  }
+
+  /** Reads the room's snapshot, to learn when the page's copy is current. */
+  async #askRoom(): Promise<void> {
+    const { head } = this.#log,
+      replica = this.#replica;
+    let text: string | null | undefined;
+    try {
+      text = (await this.host.getPrefixed(head))[head];
+    } catch (error) {
+      // Without the room, the stored copy is all that the page has, so it reports why it cannot show that.
+      if (this.#staleFailure && !this.#isLoaded && this.#replica) this.#fail(this.#staleFailure);
+      throw error;
+    }
+    if (this.#replica !== replica) return; // the answer may come from a server that has been replaced
+    this.#generation.confirm(text ? (JSON.parse(text) as Snapshot) : undefined, this.host.state()!.cluster);
+    this.#catchUp();
+  }
+
+  /** Passes the page's copy of the log to the replica. */
+  #catchUp(): void {
+    if (!this.#replica || !this.#hasCopy) return;
+    const { snapshot } = this.#log,
+      { cluster } = this.host.state()!;
+    if (this.#generation.wasDeleted(snapshot, cluster)) {
+      return this.#fail(machineFailure(this.rules, "stopped", "was deleted"));
+    }
+    this.#generation.adopt(snapshot, cluster);
+    if (!this.#isCurrent && this.#generation.isCurrent(snapshot)) {
+      this.#isCurrent = true;
+      if (this.#staleFailure || !this.#replica.follows(snapshot)) this.#startReplica();
+    }
+    this.#replica.catchUp();
   }
 
   #stopReplica(): void {
@@ -180,6 +237,11 @@ class Instance<S, A> {
   }
 
   async #append(token: string, actions: string[], notes?: Entry["notes"]): Promise<number> {
+    if (notes?.departed) {
+      const keys = Object.keys(await this.host.getPrefixed(this.#presence.prefix));
+      if (this.error) throw this.error;
+      notes.departed = this.#presence.withoutKey(notes.departed, keys);
+    }
     const entry = encodeEntry({ version: this.rules.version, by: this.host.state()!.id, token, notes }, actions);
     try {
       return await this.host.append(this.#log.key, entry);
@@ -190,6 +252,7 @@ class Instance<S, A> {
   }
 
   #notes(): Notes | undefined {
+    if (!this.#isCurrent) return undefined;
     const { now, rejections } = this.#replica ?? {};
     const isTracked = now && this.rules.presence && !this.#isClosed;
     const notes = isTracked ? this.#presence.notes(this.status.device, now.present) : undefined;

@@ -1,6 +1,7 @@
 // Queues a page's dispatched actions until their outcomes are known. Only one log entry is in flight at a time, and the
 // actions dispatched in the meantime form the next entry. This keeps a page's actions in order even if messages are
-// lost, and batches them. Nothing is sent until the replica has loaded a snapshot of the page's machine version.
+// lost, and batches them. Nothing is sent until the replica has loaded a current snapshot of the page's machine
+// version.
 
 import type { Failure } from "../api";
 import { failure, sleep } from "../store";
@@ -28,6 +29,8 @@ export interface Sender {
   append(token: string, actions: string[], notes: Notes): Promise<number>;
   /** Returns the notes that need to be sent, if any. They are sent even if no action is waiting. */
   notes(): Notes | undefined;
+  /** Reports whether the replica follows the room's present machine, and not one that may have been deleted. */
+  isCurrent(): boolean;
   /** Rejects if the cluster cannot execute commands. */
   probe(): Promise<unknown>;
   /** Called when nothing is left to send. */
@@ -57,6 +60,10 @@ export class Outbox<S> {
 
   get isIdle(): boolean {
     return !this.#inFlight && this.#waiting.length === 0 && (this.#isBackingOff || !this.sender.notes());
+  }
+
+  get #isLoading(): boolean {
+    return this.#position < 0 || !this.sender.isCurrent();
   }
 
   add(action: unknown): Promise<S> {
@@ -140,7 +147,7 @@ export class Outbox<S> {
     for (let turn = 0; turn < 8; turn++) await undefined;
     this.#isFlushing = false;
     if (this.isIdle) this.sender.idle();
-    else if (!this.#inFlight) await (this.#position < 0 ? this.#probe() : this.#send());
+    else if (!this.#inFlight) await (this.#isLoading ? this.#probe() : this.#send());
   }
 
   /**
@@ -151,9 +158,9 @@ export class Outbox<S> {
     this.#isProbing = true;
     try {
       await this.sender.probe();
-      if (this.#position < 0) await sleep(retryAfter);
+      if (this.#isLoading) await sleep(retryAfter);
     } catch (error) {
-      if (this.#position < 0 && (error as Failure).code !== "uncertain") this.rejectAll(error as Error);
+      if (this.#isLoading && (error as Failure).code !== "uncertain") this.rejectAll(error as Error);
     }
     this.#isProbing = false;
     void this.#flush();

@@ -10,7 +10,7 @@ import type { Log, Position, Snapshot } from "./log";
 import type { Outbox } from "./outbox";
 import { parseState } from "./references";
 import { Rejections } from "./rejections";
-import { applyEntry, machineFailure, type Rules } from "./rules";
+import { applyEntry, describe, machineFailure, type Rules } from "./rules";
 import { Scheduler, takeOverAfter } from "./scheduler";
 import { storeSnapshot, Upgrade, withdrawAfter, type Writer } from "./upgrade";
 
@@ -81,12 +81,17 @@ export class Replica<S, A> {
     this.#scheduler.cancel();
   }
 
+  /** Reports whether a snapshot is of the generation that this replica has loaded, if it has loaded one. */
+  follows(snapshot: Snapshot | undefined): boolean {
+    return !this.now || snapshot?.seed === this.#seed;
+  }
+
   /** Catches up after the log has changed. */
   catchUp(): void {
     if (this.#isClosed) return;
     try {
       const snapshot = this.log.snapshot;
-      if (this.now && snapshot?.seed !== this.#seed) throw machineFailure(this.rules, "stopped", "was deleted");
+      if (!this.follows(snapshot)) throw machineFailure(this.rules, "stopped", "was deleted");
       if (!snapshot || snapshot.deleted) this.#create(snapshot);
       else if (snapshot.version < this.rules.version) this.#upgrade.advance(snapshot);
       else this.#advance(snapshot);
@@ -232,7 +237,7 @@ export class Replica<S, A> {
   #diverged(mine: Position<S>, seq: number): Error {
     const cause = mine.seq < seq ? this.rejections.last?.error : undefined;
     const why = cause
-      ? `has rejected an action in this page that another page has applied. Its reduce last threw "${cause}". ` +
+      ? `has rejected an action in this page that another page has applied. Its reduce last threw "${describe(cause)}". ` +
         "Does this browser lack a feature that it uses?"
       : `has another state in this page than in another one, after action ${seq}. ` +
         "Its reduce is not deterministic: it must not use Math.random(), Date.now() or variables that change. " +

@@ -104,7 +104,7 @@ export function migrateState<S, A>(rules: Rules<S, A>, text: string, references:
   try {
     return run(JSON.parse(text));
   } catch (cause) {
-    const why = machineFailure(rules, "failed", `cannot migrate its state from version ${from}: ${cause}`);
+    const why = machineFailure(rules, "failed", `cannot migrate its state from version ${from}: ${describe(cause)}`);
     throw Object.assign(why, { cause });
   }
 }
@@ -138,15 +138,29 @@ function checkLimits<S>(state: S, before: S | null = null): S {
 /** Matches the messages of JavaScript engines about modifying a frozen object. */
 const frozenObjectError = /read.?only|not extensible|non-configurable|(Cannot|Unable to) delete|non-writable/i;
 
-/** Converts whatever a reducer has thrown to an Error with a code. */
+/** Converts whatever a reducer has thrown to an Error with a code. It never throws, which would stop every page. */
 function toRejection(thrown: unknown): Error {
-  if (thrown instanceof TypeError && frozenObjectError.test(thrown.message)) {
-    const advice = "reduce must not change the state: return a new one, such as { ...state, n: state.n + 1 }";
-    return Object.assign(failure("invalid", `${advice} (${thrown.message})`), { cause: thrown });
+  const wrap = (code: string, message: unknown) => Object.assign(failure(code, describe(message)), { cause: thrown });
+  try {
+    if (thrown instanceof TypeError && frozenObjectError.test(thrown.message)) {
+      const advice = "reduce must not change the state: return a new one, such as { ...state, n: state.n + 1 }";
+      return wrap("invalid", `${advice} (${thrown.message})`);
+    }
+    if (thrown instanceof Error && ("code" in thrown || Reflect.set(thrown, "code", "rejected"))) return thrown;
+    const { code = "rejected", message } = (thrown ?? {}) as { code?: string; message?: unknown };
+    return wrap(code, message ?? thrown);
+  } catch {
+    return wrap("rejected", thrown); // its properties cannot be read, as with a revoked Proxy
   }
-  if (thrown instanceof Error && ("code" in thrown || Reflect.set(thrown, "code", "rejected"))) return thrown;
-  const { code = "rejected", message } = (thrown ?? {}) as { code?: string; message?: string };
-  return Object.assign(failure(code, message ?? String(thrown)), { cause: thrown });
+}
+
+/** Converts a thrown value to text. String() alone throws for some, such as an object without a prototype. */
+export function describe(thrown: unknown): string {
+  try {
+    return String(thrown);
+  } catch {
+    return "an object that cannot be converted to text";
+  }
 }
 
 /** Returns an action's random generator: a hashed Weyl sequence. It must not change, since stored logs depend on it. */
