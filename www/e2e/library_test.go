@@ -1,0 +1,243 @@
+package e2e
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net/url"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
+)
+
+// These tests run testdata/library/workload.js on three devices, inject each fault once, and check the history against
+// the manual's guarantees. A seed fixes the quorum, the faults and the pages' choices, but not their timing.
+
+func TestLibraryKeepsItsGuarantees(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	runLibraryWorkload(t, 1, false)
+}
+
+func TestLibraryUnderRandomFaults(t *testing.T) {
+	tier.Nightly(t)
+	t.Parallel()
+	for i := range uint64(librarySeeds()) {
+		seed, withFirefox := tier.Seed(t)+i, i%10 == 0
+		t.Run(fmt.Sprintf("seed=%d,firefox=%v", seed, withFirefox), func(t *testing.T) {
+			t.Parallel()
+			runLibraryWorkload(t, seed, withFirefox)
+		})
+	}
+}
+
+// librarySeeds returns ROUNDS, or by default one seed for each kind of quorum.
+func librarySeeds() int {
+	if rounds, err := strconv.Atoi(os.Getenv("ROUNDS")); err == nil {
+		return rounds
+	}
+	return 3
+}
+
+// expiryTime is long enough for the room to delete the keys of a silent page, and for a lease to end.
+const expiryTime = 13 * time.Second
+
+type workloadTab interface {
+	anyTab
+	startClose()
+	startKill()
+}
+
+// A workloadDevice is a browser with one page of the workload.
+type workloadDevice struct {
+	workloadTab
+	open  func(address string) workloadTab
+	visit libraryEvent // the page's lifetime
+}
+
+type libraryRun struct {
+	t       *testing.T
+	random  *rand.Rand
+	address string // of the page, without the parameters of one visit
+	devices []*workloadDevice
+	visits  int
+	events  []libraryEvent
+}
+
+// A libraryFault disturbs one device, and restores it.
+type libraryFault struct {
+	name   string
+	inject func(r *libraryRun, d *workloadDevice)
+}
+
+var libraryFaults = []libraryFault{
+	{"suspension", (*libraryRun).suspend},
+	{"freeze", func(r *libraryRun, d *workloadDevice) {
+		d.eval(`void document.dispatchEvent(new Event("freeze"))`, nil) // Firefox cannot freeze a page
+		time.Sleep(3 * time.Second)
+		d.eval(`void document.dispatchEvent(new Event("resume"))`, nil)
+	}},
+	{"blocked thread", func(r *libraryRun, d *workloadDevice) {
+		d.eval(fmt.Sprintf("(() => { for (const end = Date.now() + %d; Date.now() < end; ); })()",
+			expiryTime.Milliseconds()), nil)
+	}},
+	{"partition", func(r *libraryRun, d *workloadDevice) {
+		d.eval("workload.setOnline(false)", nil)
+		time.Sleep(3 * time.Second) // its turn for the lock comes
+		r.others(d)[0].eval("workload.writeMuch()", nil)
+		time.Sleep(5 * time.Second)
+		d.eval("workload.setOnline(true)", nil)
+	}},
+	{"close, behind the log", func(r *libraryRun, d *workloadDevice) {
+		r.endVisit(d, d.startClose)
+		r.inOthers(d, "workload.avoidTable(true)")
+		time.Sleep(time.Second)
+		r.others(d)[0].eval("workload.writeMuch()", nil)
+		r.inOthers(d, "workload.avoidTable(false)")
+		time.Sleep(2 * time.Second)
+		r.beginVisit(d, "")
+	}},
+	{"kill, behind a snapshot", func(r *libraryRun, d *workloadDevice) {
+		r.endVisit(d, d.startKill)
+		r.others(d)[0].eval("workload.writeMuch()", nil)
+		r.inOthers(d, "tabraft.snapshot().catch(() => {})")
+		r.beginVisit(d, "")
+	}},
+	{"leave, behind a new link", func(r *libraryRun, d *workloadDevice) {
+		d.eval("workload.leave()", nil)
+		r.awaitSettled(d)
+		r.endVisit(d, d.startClose)
+		r.others(d)[0].eval("workload.rotate()", nil)
+		r.beginVisit(d, "&rotates=yes")
+	}},
+}
+
+func runLibraryWorkload(t *testing.T, seed uint64, withFirefox bool) {
+	signaling, script := startServer(t), doctest.Read(t, "www/e2e/testdata/library/workload.js")
+	page := pageWith(t, func() string { return script })
+	acceptPages(signaling, page)
+	quorum := []string{"host", "fixed", "dynamic"}[seed%3]
+	r := &libraryRun{t: t, random: rand.New(rand.NewPCG(seed, 0)),
+		address: page + "?" + url.Values{"signal": {signaling.url}, "quorum": {quorum}}.Encode()}
+	for i := range 3 {
+		r.addDevice(withFirefox && i == 1)
+	}
+	for _, i := range r.random.Perm(len(libraryFaults)) {
+		time.Sleep(time.Duration(1000+r.random.IntN(2000)) * time.Millisecond)
+		d := r.devices[r.random.IntN(len(r.devices))]
+		t.Logf("%d: %s of visit %s", time.Now().UnixMilli(), libraryFaults[i].name, d.visit.Visit)
+		libraryFaults[i].inject(r, d)
+		r.awaitAvailable()
+	}
+	table := r.finish()
+	checkLibraryHistory(t, r.events, table)
+}
+
+func (r *libraryRun) addDevice(isFirefox bool) {
+	d := &workloadDevice{}
+	if isFirefox {
+		f := startFirefox(r.t)
+		d.open = func(address string) workloadTab { return f.open(address) }
+	} else {
+		b := startBrowser(r.t, browserOptions{})
+		d.open = func(address string) workloadTab { return b.open(address) }
+	}
+	r.devices = append(r.devices, d)
+	r.beginVisit(d, "")
+	r.awaitAvailable()
+}
+
+func (r *libraryRun) others(d *workloadDevice) []*workloadDevice {
+	return slices.DeleteFunc(slices.Clone(r.devices), func(other *workloadDevice) bool { return other == d })
+}
+
+func (r *libraryRun) inOthers(d *workloadDevice, script string) {
+	for _, other := range r.others(d) {
+		other.eval(script, nil)
+	}
+}
+
+// beginVisit opens the workload with another device's link, or else in a new room.
+func (r *libraryRun) beginVisit(d *workloadDevice, parameters string) {
+	invitation := ""
+	if others := r.others(d); len(others) > 0 {
+		_, invitation, _ = strings.Cut(others[0].state().Room.Link, "#")
+	}
+	r.visits++
+	d.visit = libraryEvent{Kind: "visit", Visit: fmt.Sprint(r.visits), Began: time.Now().UnixMilli()}
+	d.workloadTab = d.open(fmt.Sprintf("%s&visit=%d&seed=%d%s#%s", r.address, r.visits, r.random.Int32(), parameters,
+		invitation))
+	waitTrue(r.t, d, "the workload to start", gatherTimeout, `"tabraft" in window`)
+	d.eval("tabraft.state().device", &d.visit.Device)
+}
+
+// endVisit collects a page's events, and ends the page. Its calls in flight count as uncertain.
+func (r *libraryRun) endVisit(d *workloadDevice, end func()) {
+	var events []libraryEvent
+	d.eval("workload.takeEvents()", &events)
+	end()
+	d.visit.Ended = time.Now().UnixMilli()
+	r.events = append(append(r.events, events...), d.visit)
+}
+
+func (r *libraryRun) suspend(d *workloadDevice) {
+	var process int
+	switch tb := d.workloadTab.(type) {
+	case *tab:
+		process = tb.pid()
+	case *firefoxTab:
+		process = tb.process()
+	}
+	must.Succeed(r.t, syscall.Kill(process, syscall.SIGSTOP))
+	time.Sleep(expiryTime)
+	must.Succeed(r.t, syscall.Kill(process, syscall.SIGCONT))
+}
+
+func (r *libraryRun) awaitAvailable() {
+	for _, d := range r.devices {
+		waitTrue(r.t, d, "a write", recoverTimeout, `tabraft.put("available", "").then(() => true, () => false)`)
+	}
+}
+
+func (r *libraryRun) awaitSettled(d *workloadDevice) {
+	waitFor(r.t, "every promise to settle", recoverTimeout, func() error {
+		var loops []string
+		d.eval("[...workload.unfinished]", &loops)
+		if len(loops) > 0 {
+			return fmt.Errorf("visit %s still waits in %v", d.visit.Visit, loops)
+		}
+		return nil
+	})
+}
+
+// finish stops the workload, checks that it has left nothing behind, and returns the final state of the table.
+func (r *libraryRun) finish() (table []libraryEvent) {
+	var online []string
+	for _, d := range r.devices {
+		d.eval("workload.stop()", nil)
+		online = append(online, "online/"+d.visit.Visit)
+	}
+	slices.Sort(online)
+	for _, d := range r.devices {
+		r.awaitSettled(d)
+		waitTrue(r.t, d, "only the ephemeral keys of open pages", recoverTimeout, fmt.Sprintf(`tabraft.entries().then(
+			(all) => Object.keys(all).filter((key) => key.startsWith("online/")).sort().join() === %q)`,
+			strings.Join(online, ",")))
+	}
+	d := r.devices[0]
+	waitTrue(r.t, d, "free locks", recoverTimeout,
+		`tabraft.lock("lock", () => tabraft.lock("lead", () => true, { waitMs: 0 }), { waitMs: 0 }).catch(() => false)`)
+	waitTrue(r.t, d, "the table", recoverTimeout, "workload.finalTable().then((all) => !!(window.table = all))")
+	d.eval("table", &table)
+	for _, d := range r.devices {
+		r.endVisit(d, func() {})
+	}
+	return table
+}
