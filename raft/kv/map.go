@@ -130,15 +130,25 @@ func (m *Map) run(index uint64, c *Command) Result {
 	case Delete:
 		m.remove(c.Key)
 		return Result{Found: found, Value: value}
+	case Put:
+		return m.put(c.Key, c.Value)
 	case CAS:
 		if found == c.OldAbsent || value != c.Old {
 			return Result{Code: Mismatch, Found: found, Value: value}
 		}
+		return m.put(c.Key, c.Value)
 	}
-	if !m.fits(m.growth(c.Key, c.Value)) {
+	return refused(notImplemented)
+}
+
+// notImplemented is the reason for refusing an op that is declared in ops, but has no case in run.
+const notImplemented = "the command is not implemented"
+
+func (m *Map) put(key, value string) Result {
+	if !m.fits(m.growth(key, value)) {
 		return refused(Full)
 	}
-	m.set(c.Key, c.Value)
+	m.set(key, value)
 	return Result{}
 }
 

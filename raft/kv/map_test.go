@@ -371,3 +371,14 @@ func TestOnWrite(t *testing.T) {
 		t.Errorf("written, and ended with their owner: %q", keys)
 	}
 }
+
+// Only known ops can be decoded, so no stored command reaches the refusal.
+func TestExactlyTheKnownOpsAreImplemented(t *testing.T) {
+	for op := OpenSession + 1; op != 0; op++ {
+		m := NewMap()
+		r := m.run(1, &Command{Op: op, Key: "k", Value: "v", Batch: &Batch{}})
+		if isRefused := r == refused(notImplemented) && m.Len() == 0; isRefused == op.known() {
+			t.Errorf("%v has the result %+v, and leaves %d keys", op, r, m.Len())
+		}
+	}
+}
