@@ -63,7 +63,7 @@ var (
 	// applicationFiles begin the names of the browser tests' files for the lab, the class and the npm package.
 	applicationFiles = []string{
 		"accessible", "class", "firefox_lab", "guides", "lab", "library", "node", "released", "room_walk", "router",
-		"walk",
+		"types", "walk",
 	}
 	// builtReleases has the commits that browser tests build from the repository's history.
 	builtReleases = map[string][]string{
@@ -115,7 +115,7 @@ func isOfApplication(t test) bool {
 
 func usesFramework(t test) bool {
 	hasSuffix := func(framework string) bool { return strings.HasSuffix(t.name, framework) }
-	return slices.ContainsFunc([]string{"Next", "SvelteKit", "Vue"}, hasSuffix)
+	return slices.ContainsFunc([]string{"Next", "SvelteKit", "Vue", "ReactRouter8", "TypeScript7"}, hasSuffix)
 }
 
 func isBenchmark(t test) bool {

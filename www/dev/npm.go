@@ -14,10 +14,10 @@ var nodeModules = &artifact{
 	step:    func(sh *shell) error { return sh.installLocked("www") },
 }
 
-// frameworks are the packages for the nightly tests with Next.js, SvelteKit and Vue, which make their projects in
-// build/frameworks.
+// frameworks are the packages for the nightly tests with Next.js, SvelteKit, Vue, react-router 8 and TypeScript 7.
+// react-router 8 asks for Node 22, but the tests only bundle it for a browser, which Node 20 can do.
 var frameworks = &artifact{
-	name: "frameworks", doing: "installing Next.js, SvelteKit and Vue into build/frameworks",
+	name: "frameworks", doing: "installing the frameworks into build/frameworks",
 	inputs:  []string{"www/e2e/testdata/routers/package.json", "www/e2e/testdata/routers/package-lock.json"},
 	outputs: []string{"build/frameworks/node_modules/.package-lock.json"},
 	step: func(sh *shell) error {

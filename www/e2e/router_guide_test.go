@@ -14,9 +14,8 @@ import (
 	"tabraft/signaling/client"
 )
 
-// newGuideApp returns the guide's application for react-router.
-func newGuideApp(t *testing.T) *routerApp {
-	app := newViteApp(t)
+// withGuide adds the guide's application for react-router to an empty one.
+func withGuide(t *testing.T, app *routerApp) *routerApp {
 	app.addForReactRouter()
 	app.addBlocks("", withProbes(guideFiles(t, "lists.js", "List.jsx", "main.jsx"), ".")...)
 	app.addBlocks("", doctest.Find(t, `src="/main.jsx"`))
@@ -34,7 +33,16 @@ func guideFiles(t *testing.T, names ...string) (blocks []string) {
 func TestRouterGuide(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
-	app := newGuideApp(t)
+	walkThroughGuide(t, withGuide(t, newViteApp(t)))
+}
+
+func TestRouterGuideInReactRouter8(t *testing.T) {
+	tier.Nightly(t)
+	t.Parallel()
+	walkThroughGuide(t, withGuide(t, newFrameworkApp(t)))
+}
+
+func walkThroughGuide(t *testing.T, app *routerApp) {
 	app.policy = strings.TrimSpace(doctest.Find(t, "default-src 'self'; script-src"))
 	walkThroughLists(t, app.serve(buildWithVite(app.project, "/")), app.signaling)
 }

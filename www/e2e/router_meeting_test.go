@@ -21,7 +21,7 @@ import (
 func TestPeopleComeAndGoInTheRouterGuide(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	app := newGuideApp(t)
+	app := withGuide(t, newViteApp(t))
 	built := buildWithVite(app.project, "/")
 	var broken atomic.Pointer[http.HandlerFunc] // if set, it answers the requests for tab.wasm
 	page := app.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"os/exec"
 	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
 
@@ -53,12 +55,22 @@ func TestTypesResolveAsInOlderProjects(t *testing.T) {
 		"--moduleResolution", "node", "main.ts")
 }
 
-// Each script of the guides that uses tabraft is compiled as TypeScript. Only the guides for frameworks define
-// functions and components of their own, whose parameters the reader annotates.
 func TestManualCompilesInANewTypeScriptProject(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	p := projectWith(t, archive(t), "typescript", "@types")
+	compileManual(t, "../node_modules/typescript")
+}
+
+func TestManualCompilesInTypeScript7(t *testing.T) {
+	tier.Nightly(t)
+	t.Parallel()
+	compileManual(t, "../../build/frameworks/node_modules/typescript7")
+}
+
+// compileManual compiles each script of the guides that uses tabraft, with the TypeScript in a folder. Only the guides
+// for frameworks define functions and components of their own, whose parameters the reader annotates.
+func compileManual(t *testing.T, typescript string) {
+	p := projectWith(t, archive(t), "@types")
 	p.write("surroundings.d.ts", surroundings)
 	p.write("codes.ts", errorCodes)
 	for i, b := range doctest.All(t) {
@@ -78,7 +90,8 @@ func TestManualCompilesInANewTypeScriptProject(t *testing.T) {
 		}
 		p.write(name, annotations.Replace(b.Code))
 	}
-	const tsc = "node_modules/typescript/bin/tsc"
+	tsc, err := filepath.Abs(typescript + "/bin/tsc")
+	must.Succeed(t, err)
 	p.run("node", tsc, "--init")
 	compile := exec.Command("node", tsc, "--noEmit")
 	compile.Dir = p.folder
