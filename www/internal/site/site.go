@@ -57,7 +57,7 @@ const notBuilt = `<!doctype html>
 <meta name="viewport" content="width=device-width">
 <title>tabraft: the page is not built</title>
 <h1>The page is not built yet</h1>
-<p>This server was compiled without its page. In the source folder run <code>make</code>,
+<p>This server was compiled without its page. In the source folder run <code>make build</code>,
 which builds the page and then the server, or <code>make run</code>, which also starts it.</p>
 </html>
 `

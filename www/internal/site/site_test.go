@@ -260,7 +260,7 @@ func TestUnbuiltSiteGivesInstructions(t *testing.T) {
 		t.Error("an empty tree counts as built")
 	}
 	response, body := request(t, tree, "GET", "/")
-	if response.StatusCode != http.StatusServiceUnavailable || !strings.Contains(body, "<code>make</code>") {
+	if response.StatusCode != http.StatusServiceUnavailable || !strings.Contains(body, "<code>make build</code>") {
 		t.Errorf("GET / before a build: %d %q", response.StatusCode, body)
 	}
 	if got := response.Header.Get("Cache-Control"); got != "no-store" {
