@@ -6,13 +6,15 @@
 # `go env -w`, change nothing here.
 HOST  := $(shell GO111MODULE=off GOTOOLCHAIN=local go env GOHOSTOS GOHOSTARCH)
 PLAIN := GOWORK=off CGO_ENABLED=0 GOOS=$(word 1,$(HOST)) GOARCH=$(word 2,$(HOST))
+# Each target has its own copy of the build tools, because targets may start at the same time.
+TOOLS  = build/make/$@
 # Selects a release of Go that the lab knows, for the rest of the command line. selectgo.go explains the settings.
-SELECT := mkdir -p build && $(PLAIN) GO111MODULE=off GOPATH=/no-gopath GOTOOLCHAIN=local \
-          GOFLAGS='-trimpath -gcflags=all=-dwarf=false' go build -o build/ www/dev/selectgo.go && \
-          GOTOOLCHAIN=$$(build/selectgo) && export GOTOOLCHAIN
-GO    := $(SELECT) && $(PLAIN) GO111MODULE=on \
+SELECT = mkdir -p $(TOOLS) && $(PLAIN) GO111MODULE=off GOPATH=/no-gopath GOTOOLCHAIN=local \
+         GOFLAGS='-trimpath -gcflags=all=-dwarf=false' go build -o $(TOOLS)/ www/dev/selectgo.go && \
+         GOTOOLCHAIN=$$($(TOOLS)/selectgo) && export GOTOOLCHAIN
+GO     = $(SELECT) && $(PLAIN) GO111MODULE=on \
          GOFLAGS='-buildvcs=false -trimpath -gcflags=all=-dwarf=false $(filter -modcacherw,$(GOFLAGS))' go
-DEV    = @$(GO) build -ldflags='-s -w' -o build/ ./www/dev && exec build/dev $@
+DEV    = @$(GO) build -ldflags='-s -w' -o $(TOOLS)/ ./www/dev && exec $(TOOLS)/dev $@
 
 .DEFAULT_GOAL := help
 .PHONY: $(shell sed -n 's/^\([a-z-]*\):.*/\1/p' Makefile)

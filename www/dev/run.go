@@ -15,26 +15,37 @@ import (
 	"syscall"
 )
 
+// runFolder has the server and the site of `make run` and `make dev`. They must not write to www/dist, which a target
+// in another terminal may be embedding.
+const runFolder = "build/run/"
+
+var runSite = site("run", runFolder+"site", "packing the site", liveFlags(runFolder)...)
+
+// liveFlags returns the flags with which www/dev/pack writes the site for a server in a folder of buildLive.
+func liveFlags(folder string) []string {
+	return []string{"-fast", "-out", folder + "site", "-cache", folder + "cache"}
+}
+
 // run serves the first page as soon as it can, and builds the other pages meanwhile. The server is built with the tag
-// live, so it rereads www/dist each time the site is repacked.
+// live, so it rereads the site each time that is repacked.
 func run(sh *shell) error {
-	first := !exists(quickSite.stamp())
+	first := !exists(runSite.stamp())
 	programs := []string{"./signaling/cmd/tabraft"}
 	if first { // a small build of www/dev/pack, without brotli and the manual, compiles sooner
 		programs = append(programs, packTool)
 	}
-	if err := sh.buildLive("build/run/", programs...); err != nil {
+	if err := sh.buildLive(runFolder, tabProgram, programs...); err != nil {
 		return err
 	}
 	later := slices.DeleteFunc(slices.Clone(pageFiles), sh.upToDate)
 	var err error
 	switch {
 	case first:
-		err = sh.run(executable("build/run/pack", runtime.GOOS), sh.packArguments(later, "-fast")...)
+		err = sh.packFirstPage(runFolder, pageFiles, later)
 	case len(later) > 0:
 		err = sh.packWithout(later)
 	default:
-		err = sh.build(sh.anySite())
+		err = sh.build(runSite)
 	}
 	if err != nil {
 		return err
@@ -54,15 +65,15 @@ func run(sh *shell) error {
 
 // develop serves the site, while www/dev/pack rebuilds it after every change.
 func develop(sh *shell) error {
-	if err := sh.buildLive("build/run/", "./signaling/cmd/tabraft"); err != nil {
+	if err := sh.buildLive(runFolder, tabProgram, "./signaling/cmd/tabraft"); err != nil {
 		return err
 	}
 	err := cmp.Or(sh.build(pageFiles...), sh.run("go", "build", "-o", toolPath("pack"), packTool))
-	// Other targets must not take these pages, which reload themselves, for the finished site.
-	if err := cmp.Or(err, writeFile(quickSite.stamp(), "incomplete\n")); err != nil {
+	// `make run` must not take these pages, which reload themselves, for the finished site.
+	if err := cmp.Or(err, writeFile(runSite.stamp(), "incomplete\n")); err != nil {
 		return err
 	}
-	watch := sh.command(toolPath("pack"), sh.packArguments(nil, "-watch")...)
+	watch := sh.command(toolPath("pack"), sh.packArguments(pageFiles, nil, "-watch", "-out", runFolder+"site")...)
 	watch.Stdout = nil
 	pipe, err := watch.StdoutPipe()
 	if err := cmp.Or(err, watch.Start()); err != nil {
@@ -79,12 +90,12 @@ func develop(sh *shell) error {
 }
 
 func (sh *shell) serveLive() error {
-	return sh.serve(executable("build/run/tabraft", runtime.GOOS), "serve", "-addr", setting("ADDR", ":8080"))
+	return sh.serve(executable(runFolder+"tabraft", runtime.GOOS), "serve", "-addr", setting("ADDR", ":8080"))
 }
 
 // buildLive builds what the first page needs: tab.wasm, and the given programs. The programs are built with the tag
 // live and written to folder.
-func (sh *shell) buildLive(folder string, programs ...string) error {
+func (sh *shell) buildLive(folder string, tab *artifact, programs ...string) error {
 	tags := "live"
 	if os.Getenv("TABRAFT_BUS") != "" {
 		tags += ",bus"
@@ -94,17 +105,22 @@ func (sh *shell) buildLive(folder string, programs ...string) error {
 	} else {
 		sh.say("building the server (up to a minute the first time)")
 	}
-	return runConcurrently(func() error { return sh.build(tabProgram) }, func() error {
+	return runConcurrently(func() error { return sh.build(tab) }, func() error {
 		return sh.run("go", append([]string{"build", "-tags", tags, "-ldflags=-s -w", "-o", folder}, programs...)...)
 	})
 }
 
+// packFirstPage packs the site with the small www/dev/pack that buildLive has written to a folder.
+func (sh *shell) packFirstPage(folder string, files, later []*artifact) error {
+	return sh.run(executable(folder+"pack", runtime.GOOS), sh.packArguments(files, later, liveFlags(folder)...)...)
+}
+
 // packWithout packs the site without the artifacts in later. Pages that need those artifacts get a placeholder.
 func (sh *shell) packWithout(later []*artifact) error {
-	if err := writeFile(quickSite.stamp(), "incomplete\n"); err != nil {
+	if err := writeFile(runSite.stamp(), "incomplete\n"); err != nil {
 		return err
 	}
-	return sh.run("go", append([]string{"run", packTool}, sh.packArguments(later, "-fast")...)...)
+	return sh.pack(later, liveFlags(runFolder)...)
 }
 
 // A milestone is a set of artifacts that completes some pages. Its chains are built concurrently, because each leaves a
@@ -128,7 +144,7 @@ func (sh *shell) buildRest(later []*artifact) {
 	}
 	err := sh.reachMilestones(later)
 	if err == nil {
-		err = sh.inBackground(func(sh *shell) error { return sh.build(sh.anySite()) })
+		err = sh.inBackground(func(sh *shell) error { return sh.build(runSite) })
 	}
 	switch why := whyNoLab(); {
 	case sh.ctx.Err() != nil:

@@ -21,15 +21,15 @@ var siteSources = []string{"www/src", "www/docs", "www/examples", "www/vendor",
 // Two ways to build the site in www/dist, which the program embeds. They share one stamp, because they write the same
 // files.
 var (
-	bestSite  = site("packing the site (compressing well takes a minute the first time)")
-	quickSite = site("packing the site", "-fast")
+	bestSite  = site("site", "www/dist", "packing the site (compressing well takes a minute the first time)")
+	quickSite = site("site", "www/dist", "packing the site", "-fast")
 )
 
-func site(doing string, flags ...string) *artifact {
+func site(name, folder, doing string, flags ...string) *artifact {
 	return &artifact{
-		name: "site", doing: doing, needs: pageFiles, inputs: append([]string{seededScript}, siteSources...),
-		packages: []string{packTool}, settings: flags, outputs: []string{"www/dist/index.html.gz"},
-		step: func(sh *shell) error { return sh.pack(flags...) },
+		name: name, doing: doing, needs: pageFiles, inputs: append([]string{seededScript}, siteSources...),
+		packages: []string{packTool}, settings: flags, outputs: []string{folder + "/index.html.gz"},
+		step: func(sh *shell) error { return sh.pack(nil, flags...) },
 	}
 }
 
@@ -50,13 +50,13 @@ func (sh *shell) requestedSite() *artifact {
 }
 
 // packArguments returns the arguments of www/dev/pack. Pages that need an unfinished artifact get a placeholder.
-func (sh *shell) packArguments(later []*artifact, flags ...string) []string {
+func (sh *shell) packArguments(files, later []*artifact, flags ...string) []string {
 	return slices.Concat(flags, []string{"-later", strings.Join(outputsOf(later), " ")},
-		outputsOf(pageFiles), []string{sh.wasmExec(), seededScript})
+		outputsOf(files), []string{sh.wasmExec(), seededScript})
 }
 
-func (sh *shell) pack(flags ...string) error {
-	return sh.run("go", append([]string{"run", packTool}, sh.packArguments(nil, flags...)...)...)
+func (sh *shell) pack(later []*artifact, flags ...string) error {
+	return sh.run("go", append([]string{"run", packTool}, sh.packArguments(pageFiles, later, flags...)...)...)
 }
 
 // packPlain writes the site as uncompressed and compressed files, for a static host. PACK=-fast compresses quickly.
@@ -66,7 +66,7 @@ func (sh *shell) packPlain(folder, signal string) error {
 	}
 	sh.say("packing the site (compressing well takes minutes the first time; PACK=-fast is quicker)")
 	flags := append(strings.Fields(os.Getenv("PACK")), "-plain", "-signal", signal, "-out", folder)
-	if err := sh.pack(flags...); err != nil {
+	if err := sh.pack(nil, flags...); err != nil {
 		return err
 	}
 	return sh.writeSiteNotices(folder)

@@ -127,8 +127,8 @@ func runPageTests(r *testRun) error {
 	return nil
 }
 
-// smoke runs the fast tier's browser tests. It packs the first page into a separate folder, to avoid overwriting the
-// site that a `make run` in another terminal is serving.
+// smoke runs the fast tier's browser tests. It builds all that the first page needs in a folder of its own, because
+// `make run` may be building the same files in another terminal.
 func smoke(r *testRun) error {
 	const part, folder = "the smoke test in a browser", "build/smoke/"
 	tests := r.selectTests(inBrowser("fast"))
@@ -139,11 +139,11 @@ func smoke(r *testRun) error {
 	if advice != "" {
 		return r.skipMissing(part, advice)
 	}
-	if err := sh.buildLive(folder, "./signaling/cmd/tabraft", packTool); err != nil {
+	tab, later := wasmProgram("smoke/tab", "./wasm/cmd/tab"), pageFiles[1:]
+	if err := sh.buildLive(folder, tab, "./signaling/cmd/tabraft", packTool); err != nil {
 		return err
 	}
-	arguments := sh.packArguments(pageFiles[1:], "-fast", "-out", folder+"www/dist", "-cache", folder+"cache")
-	if err := sh.run(folder+"pack", arguments...); err != nil {
+	if err := sh.packFirstPage(folder, []*artifact{tab}, later); err != nil {
 		return err
 	}
 	return r.goTest(sh.with("TABRAFT_BIN="+sh.abs(folder+"tabraft")), tests)

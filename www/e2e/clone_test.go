@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -54,6 +55,32 @@ func TestCommandsOfTheREADME(t *testing.T) {
 	t.Parallel()
 	lines := doctest.Lines(t)
 	unusualPlace.runAndTest(t, lines[0], lines[1])
+}
+
+// If `make test` neither reads nor writes what `make run` writes, they can run side by side in any order. Go's tools
+// read everything outside build, so `make run` must change nothing there.
+func TestRunAndTestShareNoBuiltFile(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	command := clonePlace{folder: "tabraft"}.create(t)
+	list := func(line string) []string {
+		out, err := command(line).CombinedOutput()
+		if err != nil {
+			t.Fatalf("%s: %v\n%s", line, err, out)
+		}
+		return strings.Fields(string(out))
+	}
+	// Each target writes the same workspace file, and does so atomically.
+	const builtFiles = "git ls-files --others --modified --exclude='browser.work*'"
+	list("make test PKG=./www/e2e RUN=TestSmoke")
+	ofTest := list(builtFiles)
+	list("rm -r build")
+	serveClone(t, command("make run"), "the lessons and the manual are ready")
+	for _, file := range list(builtFiles) {
+		if !strings.HasPrefix(file, "build/") || slices.Contains(ofTest, file) {
+			t.Errorf("make run has written %s, which make test uses", file)
+		}
+	}
 }
 
 // One trait of unusualPlace could hide a fault that another one causes.

@@ -32,6 +32,9 @@ func TestMakeDevReloadsAfterSaving(t *testing.T) {
 	must.Succeed(t, err)
 	tb := startBrowser(t, browserOptions{}).open("http://" + address + "/")
 	waitState(t, "a leader", gatherTimeout, func(s State) bool { return s.Leader != "" }, tb)
+	if _, err := os.Stat(filepath.Join(p.folder, "www/dist")); err == nil {
+		t.Error("make dev has written www/dist, which make test embeds")
+	}
 
 	// The page imports the script indirectly, like most other pages.
 	const script, sheet = "www/src/ui/dom.ts", "www/src/room/room.css"

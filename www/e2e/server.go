@@ -106,9 +106,7 @@ func freePort(t testing.TB) string {
 // start starts or restarts the server on its port.
 func (s *server) start() {
 	s.t.Helper()
-	// The smoke test's program has no embedded site. It serves www/dist from its working directory instead.
-	life, err := startProcessWith(processOptions{dir: filepath.Dir(program(s.t))}, program(s.t),
-		append([]string{"serve", "-v", "-addr", s.host + ":" + s.port}, s.flags...)...)
+	life, err := startProcess(program(s.t), append([]string{"serve", "-v", "-addr", s.host + ":" + s.port}, s.flags...)...)
 	must.Succeed(s.t, err)
 	s.life, s.logs = life, append(s.logs, life.output)
 	line, err := life.line("tabraft: open ", serverTimeout)

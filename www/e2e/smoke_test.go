@@ -27,12 +27,12 @@ func TestSmoke(t *testing.T) {
 // The fast tier uses the program and site that `make run` starts with, in which all pages but the first are
 // placeholders.
 func TestPlaceholderReloadsOnceItsPageIsBuilt(t *testing.T) {
-	packed := filepath.Join(filepath.Dir(program(t)), "www", "dist")
+	packed := filepath.Join(filepath.Dir(program(t)), "site")
 	if _, err := os.Stat(packed); err != nil {
 		t.Skip("this program has the complete site; make test runs one with placeholders")
 	}
 	folder := t.TempDir()
-	dist := filepath.Join(folder, "www", "dist")
+	dist := filepath.Join(folder, "site")
 	must.Succeed(t, os.CopyFS(dist, os.DirFS(packed)))
 	must.Succeed(t, os.Symlink(program(t), filepath.Join(folder, "tabraft")))
 	t.Setenv("TABRAFT_BIN", filepath.Join(folder, "tabraft"))
