@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"tabraft/raft/input"
+	"tabraft/raft/lab/tool/internal/gradebook"
 	"tabraft/raft/lab/tool/submission"
 )
 
@@ -54,19 +55,19 @@ func ReadChoices(file []byte, all []*Submission) error {
 		}
 	}
 	for _, s := range all {
-		s.classChoice = classChoice
+		s.ClassChoice = classChoice
 	}
 	return nil
 }
 
 // submissionsOf returns the submissions that a name in ChoicesFile can mean.
 func submissionsOf(who string, all []*Submission) (matches []*Submission) {
-	is := func(name string) bool { return slices.Equal(words(name), words(who)) }
+	is := func(name string) bool { return gradebook.SameName(name, who) }
 	for _, s := range all {
-		if folderOf(s) == who {
+		if gradebook.FolderOf(s) == who {
 			return []*Submission{s}
 		}
-		if is(folderOf(s)) || is(s.Name) {
+		if is(gradebook.FolderOf(s)) || is(s.Name) {
 			matches = append(matches, s)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"testing/fstest"
 
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/tool/internal/gradebook"
 	"tabraft/raft/lab/tool/submission"
 )
 
@@ -90,7 +91,7 @@ func (ch *chooser) choose(all []candidate) (candidate, Selection) {
 		}
 		return all[i], Selection{Note: fmt.Sprintf("%s chooses %s", ChoicesFile, all[i].name())}
 	}
-	choice := ch.submission.classChoice
+	choice := ch.submission.ClassChoice
 	if choice == "" {
 		return ch.chooseVersion(all)
 	}
@@ -163,7 +164,7 @@ func (ch *chooser) undecided(why string, all []candidate) (candidate, Selection)
 	var names []string
 	for _, c := range all[:min(len(all), submission.MaxVersions)] {
 		names = append(names, c.name())
-		s.Remedy += "\n" + folderOf(ch.submission) + ": " + c.name()
+		s.Remedy += "\n" + gradebook.FolderOf(ch.submission) + ": " + c.name()
 	}
 	s.Problem = why + " (found: " + strings.Join(names, ", ") + ")"
 	return candidate{}, s

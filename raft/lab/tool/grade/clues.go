@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"tabraft/raft/input"
+	"tabraft/raft/lab/tool/internal/gradebook"
 	"tabraft/raft/lab/tool/submission"
 )
 
@@ -47,7 +48,7 @@ func (c *clues) classify(name string, content []byte) (isSubstitute bool) {
 	case submission.IsSaved(content):
 		c.renamed = append(c.renamed, name)
 		return true
-	case looksLikeRaft([]byte(text)), ext == "" && bytes.HasPrefix(content, []byte(zipMagic)):
+	case looksLikeRaft([]byte(text)), ext == "" && bytes.HasPrefix(content, []byte(gradebook.ZipMagic)):
 		c.misnamed = append(c.misnamed, name)
 		return true
 	case raftMethod.MatchString(text):
@@ -66,8 +67,6 @@ func hasLink(file []byte) bool {
 	text, _ := input.Text(file)
 	return !strings.HasPrefix(text, "%PDF") && webAddress.MatchString(text)
 }
-
-var declaresMake = regexp.MustCompile(`(?m)^func Make\(`)
 
 // looksLikeRaft reports whether a text contains a Raft, or a link that opens one in the browser lab.
 func looksLikeRaft(text []byte) bool {

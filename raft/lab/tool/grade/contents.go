@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
+	"tabraft/raft/lab/tool/internal/gradebook"
 	"tabraft/raft/lab/tool/submission"
 )
 
@@ -106,8 +107,8 @@ func readContents(s *Submission) (*contents, error) {
 
 func readPass(s *Submission, wanted map[string]*byteBudget) (*contents, error) {
 	c := &contents{wanted: wanted}
-	for _, p := range s.parts {
-		c.attempts = append(c.attempts, p.attempt)
+	for _, p := range s.Parts {
+		c.attempts = append(c.attempts, p.Attempt)
 	}
 	slices.Sort(c.attempts)
 	c.attempts = slices.Compact(c.attempts)
@@ -116,7 +117,7 @@ func readPass(s *Submission, wanted map[string]*byteBudget) (*contents, error) {
 		if len(c.attempts) > 1 {
 			loose.prefix = attempt
 		}
-		parts := slices.DeleteFunc(slices.Clone(s.parts), func(p part) bool { return p.attempt != attempt })
+		parts := slices.DeleteFunc(slices.Clone(s.Parts), func(p gradebook.Part) bool { return p.Attempt != attempt })
 		for _, p := range parts {
 			if err := c.addPart(loose, p, parts); err != nil {
 				return nil, err
@@ -134,36 +135,37 @@ func (c *contents) newTree(prefix, attempt string) *tree {
 
 // addPart adds a submitted file, or all files of a submitted folder, to t. The parameter all lists the parts of p's
 // attempt.
-func (c *contents) addPart(t *tree, p part, all []part) error {
-	if p.receipt {
-		text, _ := ReadFile(p.path, maxSmallFile)
+func (c *contents) addPart(t *tree, p gradebook.Part, all []gradebook.Part) error {
+	if p.IsReceipt {
+		text, _ := ReadFile(p.Path, maxSmallFile)
 		if looksLikeRaft(text) {
-			c.misnamed = append(c.misnamed, filepath.Base(p.path))
+			c.misnamed = append(c.misnamed, filepath.Base(p.Path))
 		}
 		c.hasLink = c.hasLink || hasLink(text)
 		return nil
 	}
 	// Parts normally share one tree. If their files could collide, each part gets a tree of its own.
-	if slices.ContainsFunc(all, func(other part) bool {
-		return other.path != p.path && (other.name == p.name || isFolder(p.path) && isFolder(other.path) && p.fileID == "" &&
-			!strings.Contains(other.name, "_assignsubmission_"))
+	if slices.ContainsFunc(all, func(other gradebook.Part) bool {
+		areFolders := gradebook.IsFolder(p.Path) && gradebook.IsFolder(other.Path)
+		return other.Path != p.Path && (other.Name == p.Name || areFolders && p.FileID == "" &&
+			!strings.Contains(other.Name, "_assignsubmission_"))
 	}) {
-		t = c.newTree(path.Join(t.prefix, filepath.Base(filepath.Dir(p.path)), filepath.Base(p.path)), t.attempt)
-	} else if isFolder(p.path) && (p.fileID != "" || p.attempt != "") { // the teacher has unpacked an archive
-		t = c.newTree(path.Join(t.prefix, p.name), t.attempt)
+		t = c.newTree(path.Join(t.prefix, filepath.Base(filepath.Dir(p.Path)), filepath.Base(p.Path)), t.attempt)
+	} else if gradebook.IsFolder(p.Path) && (p.FileID != "" || p.Attempt != "") { // the teacher has unpacked an archive
+		t = c.newTree(path.Join(t.prefix, p.Name), t.attempt)
 	}
-	return filepath.WalkDir(p.path, func(at string, d fs.DirEntry, err error) error {
+	return filepath.WalkDir(p.Path, func(at string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
-		name := p.name
-		if at != p.path {
-			name = filepath.ToSlash(strings.TrimPrefix(at, filepath.Clean(p.path)+string(filepath.Separator)))
-			if p.path == "." {
+		name := p.Name
+		if at != p.Path {
+			name = filepath.ToSlash(strings.TrimPrefix(at, filepath.Clean(p.Path)+string(filepath.Separator)))
+			if p.Path == "." {
 				name = filepath.ToSlash(at)
 			}
 		}
-		hidden := at != p.path && submission.IsClutter(d.Name()) && c.budgetOf(path.Join(t.prefix, name)) == nil
+		hidden := at != p.Path && submission.IsClutter(d.Name()) && c.budgetOf(path.Join(t.prefix, name)) == nil
 		switch {
 		case hidden:
 			c.skip(t, name)
@@ -285,20 +287,4 @@ func (c *contents) addArchive(name, attempt string, r io.Reader, depth int) erro
 		c.addName(name)
 	}
 	return nil
-}
-
-const zipMagic = "PK\x03\x04"
-
-// ReadFile reads a file of at most limit bytes.
-func ReadFile(name string, limit int64) ([]byte, error) {
-	f, err := os.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	all, err := io.ReadAll(io.LimitReader(f, limit+1))
-	if err == nil && int64(len(all)) > limit {
-		return nil, fmt.Errorf("%s is larger than %d MiB", name, limit>>20)
-	}
-	return all, err
 }

@@ -16,6 +16,7 @@ import (
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout"
+	"tabraft/raft/lab/tool/internal/gradebook"
 	"tabraft/raft/lab/tool/submission"
 )
 
@@ -91,7 +92,7 @@ func (c *Course) sources() (map[string]string, error) {
 		switch {
 		case err != nil:
 			return err
-		case d.IsDir() && name != "." && (submission.IsClutter(d.Name()) || madeByTabraft(c.files, name)):
+		case d.IsDir() && name != "." && (submission.IsClutter(d.Name()) || gradebook.MadeByTabraft(c.files, name)):
 			return fs.SkipDir
 		case d.IsDir() || path.Ext(name) != ".go" && name != "go.mod" && name != "go.sum":
 			return nil

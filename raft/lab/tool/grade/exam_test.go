@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/harness/exam"
+	"tabraft/raft/lab/tool/internal/gradebook"
 	"tabraft/raft/lab/tool/mutants"
 	"tabraft/raft/lab/tool/toolchain"
 	"tabraft/raft/testkit/must"
@@ -21,8 +22,8 @@ func TestExams(t *testing.T) {
 	dir := t.TempDir()
 	must.Succeed(t, toolchain.WriteFiles(dir, sources))
 	submissions := []*Submission{
-		{Identity: Identity{Name: "Ada"}, parts: []part{{path: dir, name: "."}}},
-		{Identity: Identity{Name: "Bob"}, parts: []part{{path: t.TempDir(), name: "."}}},
+		{Identity: Identity{Name: "Ada"}, Parts: []gradebook.Part{{Path: dir, Name: "."}}},
+		{Identity: Identity{Name: "Bob"}, Parts: []gradebook.Part{{Path: t.TempDir(), Name: "."}}},
 	}
 	sheets, others, err := Exams(t.Context(), submissions, Options{Folder: t.TempDir(), Host: []string{os.Args[0]},
 		Parallel: 1})

@@ -99,3 +99,27 @@ func TestFeedbackForCanvasOmitsUndisclosedSteps(t *testing.T) {
 		t.Errorf("%d files, and by hand %q", len(got), undelivered)
 	}
 }
+
+func TestSummaryIsMarkedAsUTF8AndCanBeReplaced(t *testing.T) {
+	table, err := Table([]*Scorecard{{Identity: Identity{Name: "Jörg Müller"}}})
+	must.Succeed(t, err)
+	unmarked, isMarked := strings.CutPrefix(string(table), "\xef\xbb\xbf")
+	if !isMarked {
+		t.Errorf("Excel would misread %q", table)
+	}
+	for _, old := range []string{string(table), unmarked} {
+		dir := t.TempDir()
+		must.Succeed(t, toolchain.WriteFiles(dir, files{TableFile: old}))
+		must.Succeed(t, CheckOutputs(dir))
+	}
+}
+
+func TestEmptyGradeFillsNoCell(t *testing.T) {
+	filled, err := FillTable([]byte("Name,Grade\nAnn,\nBo,\n"), TableOptions{Max: 20}, []*Scorecard{
+		{Identity: Identity{Name: "Ann"}, Points: 5, MaxPoints: 10},
+		{Identity: Identity{Name: "Bo"}, Selection: Selection{Remedy: "choose"}, MaxPoints: 10},
+	})
+	if err != nil || string(filled.Table) != "Name,Grade\nAnn,10\nBo,\n" {
+		t.Errorf("%+v, %v", filled, err)
+	}
+}

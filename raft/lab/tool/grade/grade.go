@@ -5,13 +5,13 @@
 //
 // The files, in the order of the work:
 //
-//	submissions.go  finds the submissions in a download; platforms.go knows each platform's file names
+//	gradebook.go    has package gradebook find the submissions and, in the end, fill the teacher's table
 //	contents.go     reads a submission and its archives; referenced.go adds the files that its code names, and
 //	                clues.go notices work in other forms
 //	source.go       decides what is graded: choose.go picks a Raft, and choices.go reads the teacher's picks;
 //	                missing.go and forms.go explain a submission without one, and unused.go lists the other files
 //	staged.go       copies that Raft
-//	points.go       points.txt: what each test is worth; pointsfile.go tokenizes it
+//	points.go       points.txt: what each test is worth
 //	course.go       the teacher's own tests; clean.go checks that they come without a solution
 //	grade.go        grades all submissions in parallel; job.go grades one, and scorecard.go holds its results
 //	build.go        compiles a submission; unbuilt.go says why that failed, and leftout.go notices omitted files
@@ -22,10 +22,7 @@
 //	realtime.go     notices code that virtual time cannot judge
 //	worker.go       drives a sandbox process and enforces time limits
 //	host.go         the sandbox process; disk.go is its file system
-//	write.go        writes the results; disclosure.go limits what students see, and feedback.go packs their pages
-//	table.go        fills a gradebook: grid.go and xlsx.go read it, layout.go and people.go find its columns,
-//	                scale.go the maximum grade, and match.go the students; upload.go writes the file to import
-//	exports.go      the platforms' formats, whose headers are in headers.go; labels.go guesses for other tables
+//	write.go        writes the results; disclosure.go limits what students see
 //
 // gradescope.go, results.go and classroom50.go implement autograders, exam.go exams, and copies.go and similar.go
 // the checks for copied code.

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft/lab/tool/internal/gradebook"
 	"tabraft/raft/lab/tool/mutants"
 	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/lab/tool/toolchain"
@@ -279,7 +280,7 @@ func TestSubmissions(t *testing.T) {
 	for _, m := range all {
 		deserved, ok := want[m.Name]
 		delete(want, m.Name)
-		got := formatNumber(m.Points)
+		got := gradebook.FormatNumber(m.Points)
 		if m.Problem != "" {
 			got = m.Problem
 		}

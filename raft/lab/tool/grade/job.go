@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"tabraft/raft/lab/tool/internal/gradebook"
 	"tabraft/raft/lab/tool/submission"
 )
 
@@ -29,7 +30,7 @@ type job struct {
 // gradeSubmission grades one submission and saves its scorecard.
 func (g *grading) gradeSubmission(ctx context.Context, h *Submission) (m *Scorecard, err error) {
 	m = &Scorecard{Identity: h.Identity, MaxPoints: g.Points.Total()}
-	j := &job{grading: g, card: m, file: filepath.Join(g.Folder, folderOf(h), "marks.json")}
+	j := &job{grading: g, card: m, file: filepath.Join(g.Folder, gradebook.FolderOf(h), "marks.json")}
 	if err := os.MkdirAll(filepath.Dir(j.file), 0o755); err != nil {
 		return nil, err
 	}

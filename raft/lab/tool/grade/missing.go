@@ -31,7 +31,7 @@ func (ch *chooser) explainMissing() Selection {
 	case only("link.html"), ch.goFiles == 0 && ch.hasLink:
 		s.Problem = "a link was submitted, but no code"
 		s.setFix("replace the link with the files that it points to")
-	case only("text.html"), only("onlinetext.html"), len(ch.names) == 0 && ch.submission.parts[0].receipt:
+	case only("text.html"), only("onlinetext.html"), len(ch.names) == 0 && ch.submission.Parts[0].IsReceipt:
 		s.Problem, s.proof = "only a text was submitted, no files", noCode
 	case len(ch.names) == 0:
 		s.Problem, s.proof = "the submission is empty", noCode

@@ -14,6 +14,7 @@ import (
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/internal/gradebook"
 )
 
 // points.go: points.txt says what a submission is worth.
@@ -156,36 +157,36 @@ func Example(of string) (string, error) {
 
 // ParsePoints reads points.txt. If c is not nil, the test names refer to that course's tests. Errors name the line.
 func ParsePoints(c *Course, file []byte) (*Points, error) {
-	lines, err := readPointsLines(file)
+	lines, err := gradebook.ReadPointsLines(file)
 	if err != nil {
 		return nil, err
 	}
 	p := &Points{Course: c, Runs: 20, Adaptive: true, Reliable: 0.95, ByTest: map[string]float64{}}
-	for len(lines) > 0 && lines[0].isTitle(p) {
+	for len(lines) > 0 && p.isTitle(lines[0]) {
 		lines = lines[1:]
 	}
 	// seen has the line number of each setting, part and test.
 	parts, seen := map[byte]float64{}, map[string]int{}
 	for _, settings := range []bool{true, false} { // settings first, because they select the tests
 		for _, l := range lines {
-			if isSetting(l.name) != settings {
+			if isSetting(l.Name) != settings {
 				continue
 			}
-			key := strings.ToLower(l.name)
+			key := strings.ToLower(l.Name)
 			switch {
-			case l.value == "" || strings.Contains(l.value, " "):
+			case l.Value == "" || strings.Contains(l.Value, " "):
 				err = errors.New("expected a name and a number, such as 3A 25; comments begin with #")
 			case settings:
-				err = p.parseSetting(key, l.value)
+				err = p.parseSetting(key, l.Value)
 			default:
-				key, err = p.parsePointsLine(l.name, l.value, parts)
+				key, err = p.parsePointsLine(l.Name, l.Value, parts)
 			}
 			if err == nil && seen[key] > 0 {
 				err = fmt.Errorf("line %d already sets this; delete one of the two", seen[key])
 			}
-			seen[key] = l.number
+			seen[key] = l.Number
 			if err != nil {
-				return nil, fmt.Errorf("line %d, %.80q: %w", l.number, l.text, err)
+				return nil, fmt.Errorf("line %d, %.80q: %w", l.Number, l.Text, err)
 			}
 		}
 	}
@@ -347,7 +348,7 @@ func (p *Points) parsePointsLine(name, value string, parts map[byte]float64) (st
 	if err != nil {
 		return "", err
 	}
-	if thousandOrOne.MatchString(value) && (strings.Contains(value, ",") || strings.HasSuffix(value, "0")) {
+	if gradebook.ThousandOrOne.MatchString(value) && (strings.Contains(value, ",") || strings.HasSuffix(value, "0")) {
 		return "", fmt.Errorf("%s may mean %v or %v: write one of these", value, x, math.Round(1000*x))
 	}
 	if part := strings.ToUpper(strings.TrimLeft(name, "12345")); len(part) == 1 &&
@@ -401,5 +402,19 @@ func (p *Points) Total() (most float64) {
 	return round(most)
 }
 
-// round rounds to two decimal places.
-func round(x float64) float64 { return float64(int64(x*100+0.5)) / 100 }
+// keyword matches a word that looks like a part, a test or a setting, even a misspelled one.
+var keyword = regexp.MustCompile(`(^|[ ,;])([1-5][A-Da-d]|[A-Da-d]|Test[A-Z]\w*|` +
+	`(?i:runs|reliable|service|findings|races|delays))([ ,;]|$)`)
+
+// isTitle reports whether a line is a title or a table header, which is skipped instead of parsed.
+func (p *Points) isTitle(l gradebook.PointsLine) bool {
+	if _, _, err := parseNumber(l.Value); err == nil || keyword.MatchString(l.Text) {
+		return false
+	}
+	for _, word := range l.Words() {
+		if _, err := p.find(word); err == nil {
+			return false
+		}
+	}
+	return !isSetting(l.Name) || strings.EqualFold(l.Name, "raft") && strings.Contains(l.Value, " ")
+}

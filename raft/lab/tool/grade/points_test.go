@@ -1,9 +1,12 @@
 package grade
 
 import (
+	"fmt"
 	"math"
 	"strings"
 	"testing"
+
+	"github.com/xuri/excelize/v2"
 
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
@@ -63,9 +66,9 @@ func TestPointsAsPeopleSaveThem(t *testing.T) {
 		"Test,Points,Notes\nreliable,90%,\nTestFigure8,7.5,\"hard, see\n3A 5\"\n",
 		"Comment;Test;Points\n#1;reliable;0,9\n2026;Figure8;7,5\nonly a remark;;\n",
 		"reliable\t90%\tas last year\nFigure8,7.5,2 leaders, then one\n",
-		string(workbook(t, [][]any{{"reliable", 0.9}, {"Figure8", 7.5, "the hard one"}}, "Sheet1")),
-		encodeUTF16("90%\treliable\n7.5\tFigure8\n"),
-		string(workbook(t, [][]any{{"test", "points"}, {"reliable", 0.9}, {"Figure8", 7.5}}, "Sheet1")),
+		workbook(t, [][]any{{"reliable", 0.9}, {"Figure8", 7.5, "the hard one"}}),
+		"\xff\xfe" + strings.ReplaceAll("90%\treliable\n7.5\tFigure8\n", "", "\x00")[1:], // UTF-16
+		workbook(t, [][]any{{"test", "points"}, {"reliable", 0.9}, {"Figure8", 7.5}}),
 	} {
 		if p, err := ParsePoints(nil, []byte(file)); err != nil || p.Reliable != 0.9 || len(p.ByTest) != 1 ||
 			p.ByTest["Figure82C"] != 7.5 {
@@ -86,4 +89,23 @@ func TestFindingsCostPointsOnlyIfAsked(t *testing.T) {
 			t.Errorf("%q: %s, %v", setting, table, err)
 		}
 	}
+}
+
+func TestLargePointsFilesAreRefused(t *testing.T) {
+	padding := strings.Repeat(" ", 9*MaxSettings)
+	for _, file := range []string{"3A 1" + padding, files{"sheet.xml": padding}.zip(t)} {
+		if _, err := ParsePoints(nil, []byte(file)); err == nil || !strings.Contains(err.Error(), "larger than") {
+			t.Error(err)
+		}
+	}
+}
+
+func workbook(t *testing.T, rows [][]any) string {
+	book := excelize.NewFile()
+	for i, row := range rows {
+		must.Succeed(t, book.SetSheetRow("Sheet1", fmt.Sprint("A", i+1), &row))
+	}
+	file, err := book.WriteToBuffer()
+	must.Succeed(t, err)
+	return file.String()
 }

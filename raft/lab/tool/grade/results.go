@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"tabraft/raft/lab/harness/disclosure"
+	"tabraft/raft/lab/tool/internal/gradebook"
 )
 
 // results.go: the results of one submission for an autograder. Autograder formats cannot express an empty grade, so the
@@ -45,7 +46,7 @@ func GradeOne(ctx context.Context, dir, results string, o Options) (summary stri
 		o.Points.decide(&interim)
 		return write(&interim)
 	}
-	h := &Submission{Identity: Identity{Name: "submission"}, parts: []part{{path: dir, name: "."}}}
+	h := &Submission{Identity: Identity{Name: "submission"}, Parts: []gradebook.Part{{Path: dir, Name: "."}}}
 	all, err := Grade(ctx, []*Submission{h}, o)
 	if err == nil {
 		err = write(all[0])

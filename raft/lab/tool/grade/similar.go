@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"tabraft/raft/lab"
+	"tabraft/raft/lab/tool/internal/gradebook"
 	"tabraft/raft/lab/tool/toolchain"
 )
 
@@ -53,7 +54,7 @@ func WriteSimilar(dir string, submissions []*Submission, p *Points) error {
 		if s == nil {
 			continue // grading reports the reason
 		}
-		if err := toolchain.WriteFiles(filepath.Join(dir, "hand-ins", folderOf(h)), flatten(s.files)); err != nil {
+		if err := toolchain.WriteFiles(filepath.Join(dir, "hand-ins", gradebook.FolderOf(h)), flatten(s.files)); err != nil {
 			return err
 		}
 	}

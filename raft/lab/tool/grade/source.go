@@ -69,7 +69,7 @@ func (p *Points) stage(s *Submission, dir string) (copied *staged, selection Sel
 // stage chooses the Raft to grade, or the service of the given kind, and copies it to a folder below dir. The first
 // result is nil if there is nothing to test.
 func stage(s *Submission, dir string, service course.Kind) (*staged, Selection) {
-	if len(s.parts) == 0 {
+	if len(s.Parts) == 0 {
 		return nil, Selection{Problem: "its folder is missing from the download", Remedy: "download the submissions again"}
 	}
 	c, err := readContents(s)

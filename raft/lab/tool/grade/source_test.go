@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/tool/checkout/sample"
+	"tabraft/raft/lab/tool/internal/gradebook"
 	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/lab/tool/toolchain"
 	"tabraft/raft/testkit/must"
@@ -34,7 +35,7 @@ func plan(t *testing.T, download files, choices string) string {
 	for _, s := range d.Submissions {
 		selection, err := Select(s, &Points{})
 		must.Succeed(t, err)
-		line := folderOf(s) + ": " + selection.Source
+		line := gradebook.FolderOf(s) + ": " + selection.Source
 		if selection.Remedy != "" {
 			line += "no grade, " + selection.Problem
 		} else if selection.Problem != "" {
@@ -272,6 +273,29 @@ func TestChoicesAreChecked(t *testing.T) {
 		}
 		if err := ReadChoices([]byte(text), all); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", text, err, want)
+		}
+	}
+}
+
+func TestLastAttemptInBrightspaceCounts(t *testing.T) {
+	for dates, want := range map[[2]string]string{
+		{"Mar 9, 2026 926 PM", "Mar 9, 2026 1002 PM"}:     "second",
+		{"Mar 31, 2026 1159 PM", "Apr 1, 2026 1201 AM"}:   "second",
+		{"9 March 2026 0926", "10 March 2026 0800"}:       "second",
+		{"2026-03-09 9_26 AM", "2026-03-09 12_00 PM"}:     "second",
+		{"30 apr 2026 0926", "1 mei 2026 0926"}:           "no grade",
+		{"9 mars 2026 09 h 26", "10 mars 2026 08 h 00"}:   "no grade",
+		{"Mar 9, 2026 926 PM", "March 10, 2026 12_00 AM"}: "second",
+	} {
+		const who = "101-77 - Mary-Ann Lee - "
+		got := plan(t, files{
+			who + dates[0] + "/first/raft.go": smallRaft(1), who + dates[1] + "/second/raft.go": smallRaft(2),
+		}, "")
+		source, _, _ := strings.Cut(got, " without ")
+		isChosen := !strings.Contains(source, "no grade")
+		if !strings.HasPrefix(got, "Mary-Ann Lee 101: ") || !strings.Contains(source, want) ||
+			isChosen != (want != "no grade") {
+			t.Errorf("%q: %s", dates, got)
 		}
 	}
 }

@@ -10,10 +10,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/internal/gradebook"
 )
 
 // write.go: writes the results as HTML, CSV, JSON and JUnit XML.
@@ -43,7 +43,7 @@ func CheckOutputs(dir string, inputs ...string) error {
 	}
 	if entries, _ := os.ReadDir(folder); slices.ContainsFunc(entries, func(e os.DirEntry) bool {
 		return filepath.Ext(e.Name()) == ".go" || e.Name() == ".git"
-	}) || isFolder(filepath.Join(folder, "src", "raft")) {
+	}) || gradebook.IsFolder(filepath.Join(folder, "src", "raft")) {
 		return fmt.Errorf("the grades go into %s, but that folder holds a submission: rename it", folder)
 	}
 	outputs := []string{table}
@@ -80,7 +80,7 @@ func Table(all []*Scorecard) ([]byte, error) {
 	}
 	w.Write(slices.Concat([]string{"name", "points", "of"}, tests, []string{"note", "id", "beyond the course"}))
 	for _, m := range all {
-		row := []string{escapeFormula(m.Name), formatNumber(m.Points), formatNumber(m.MaxPoints)}
+		row := []string{escapeFormula(m.Name), gradebook.FormatNumber(m.Points), gradebook.FormatNumber(m.MaxPoints)}
 		if m.Remedy != "" {
 			row[1] = ""
 		}
@@ -91,7 +91,7 @@ func Table(all []*Scorecard) ([]byte, error) {
 			case m.Tests[i].Untested != "":
 				row = append(row, "")
 			default:
-				row = append(row, formatNumber(m.Tests[i].Points))
+				row = append(row, gradebook.FormatNumber(m.Tests[i].Points))
 			}
 		}
 		w.Write(append(row, escapeFormula(m.Remark()), escapeFormula(m.ID), escapeFormula(m.findingsSummary())))
@@ -158,8 +158,6 @@ func escapeFormula(text string) string {
 	}
 	return text
 }
-
-func formatNumber(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
 
 // describe returns a test's result as text, beginning like "19 of 20 runs passed."
 func (t *Test) describe() string {
@@ -304,7 +302,7 @@ func Write(dir string, submissions []*Submission, all []*Scorecard, o Options, p
 			stopped := Selection{Problem: "grading was stopped", Remedy: "run the same command again"}
 			all[i] = &Scorecard{Identity: h.Identity, Selection: stopped, MaxPoints: o.Points.Total()}
 		}
-		if err := os.MkdirAll(filepath.Join(o.Folder, folderOf(h)), 0o755); err != nil {
+		if err := os.MkdirAll(filepath.Join(o.Folder, gradebook.FolderOf(h)), 0o755); err != nil {
 			return err
 		}
 	}
@@ -323,7 +321,7 @@ func Write(dir string, submissions []*Submission, all []*Scorecard, o Options, p
 	}
 	overviewReport := Report{Title: "Grades", Mistakes: Mistakes(all)}
 	for i, m := range all {
-		folder := folderOf(submissions[i])
+		folder := gradebook.FolderOf(submissions[i])
 		shown := *m
 		shown.Copied = "" // the teacher may forward this page to the student
 		report := Report{Title: m.Name, People: []*Scorecard{&shown}}

@@ -13,6 +13,7 @@ import (
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout/sample"
+	"tabraft/raft/lab/tool/internal/gradebook"
 	"tabraft/raft/lab/tool/toolchain/gorelease"
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
@@ -45,7 +46,7 @@ func checkGrades(t *testing.T, c *Course, settings string, class map[string]outc
 		t.Fatalf("%d grades for %d students", len(cards), len(class))
 	}
 	for _, m := range cards {
-		line := "[" + formatNumber(m.Points) + "] " + m.Remark()
+		line := "[" + gradebook.FormatNumber(m.Points) + "] " + m.Remark()
 		if m.Remedy != "" {
 			line = "[empty] " + m.Remark()
 		}

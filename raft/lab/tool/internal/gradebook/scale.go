@@ -1,4 +1,4 @@
-package grade
+package gradebook
 
 import (
 	"fmt"
@@ -114,7 +114,7 @@ const digits = "0123456789"
 
 // parseMaximum is like parseDecimal, but rejects ambiguous numbers such as 1,000.
 func parseMaximum(text string) (float64, error) {
-	if thousandOrOne.MatchString(text) {
+	if ThousandOrOne.MatchString(text) {
 		return 0, fmt.Errorf("its maximum grade %s may mean %v or %v: give it with -max",
 			text, parseDecimal(text), math.Round(1000*parseDecimal(text)))
 	}
@@ -132,8 +132,8 @@ func parseDecimal(text string) float64 {
 }
 
 var (
-	// thousandOrOne matches numbers such as 1,000, whose value depends on the locale.
-	thousandOrOne = regexp.MustCompile(`^[1-9]\d?[.,]\d{3}$`)
+	// ThousandOrOne matches numbers such as 1,000, whose value depends on the locale.
+	ThousandOrOne = regexp.MustCompile(`^[1-9]\d?[.,]\d{3}$`)
 	// grouped matches numbers such as 1,000.00 and 1 000, whose first separator can only be a thousands separator.
 	grouped = regexp.MustCompile(`^(\d{1,3})(?:[ '’](\d{3}(?:[.,]\d+)?)|,(\d{3}\.\d+)|\.(\d{3},\d+))$`)
 )

@@ -1,4 +1,4 @@
-package grade
+package gradebook
 
 import (
 	"encoding/csv"
@@ -179,7 +179,7 @@ func savedByExcel(t *testing.T, table string) map[string]string {
 			row = append(slices.Clone(row), "") // a row and a column that were only formatted
 			for i, cell := range row {
 				if x, err := strconv.ParseFloat(cell, 64); err == nil {
-					row[i] = strings.Replace(formatNumber(x), ".", decimal, 1)
+					row[i] = strings.Replace(FormatNumber(x), ".", decimal, 1)
 				}
 			}
 			must.Succeed(t, w.Write(row))
@@ -217,7 +217,7 @@ func cellsOf(t *testing.T, file []byte) string {
 	for _, row := range widest.rows {
 		for i, cell := range row {
 			if x := parseDecimal(cell); x > 0 {
-				row[i] = formatNumber(x)
+				row[i] = FormatNumber(x)
 			}
 		}
 		lines = append(lines, strings.TrimRight(strings.Join(row, " | "), " |"))
@@ -226,7 +226,7 @@ func cellsOf(t *testing.T, file []byte) string {
 }
 
 // graded returns a scorecard for each submission of a download, with the points of its files.
-func graded(t *testing.T, download map[string]float64, metadata string) (all []*Scorecard) {
+func graded(t *testing.T, download map[string]float64, metadata string) (all []*Grade) {
 	t.Helper()
 	dir, content, points := t.TempDir(), files{}, map[string]float64{}
 	for name, earned := range download {
@@ -238,8 +238,8 @@ func graded(t *testing.T, download map[string]float64, metadata string) (all []*
 	}
 	must.Succeed(t, toolchain.WriteFiles(dir, content))
 	for _, s := range found(t, dir) {
-		entry := s.parts[0].path[len(dir)+1:]
-		all = append(all, &Scorecard{Identity: s.Identity, Points: points[entry], MaxPoints: 50})
+		entry := s.Parts[0].Path[len(dir)+1:]
+		all = append(all, &Grade{Identity: s.Identity, Points: points[entry], MaxPoints: 50})
 	}
 	return all
 }
@@ -370,29 +370,6 @@ func TestPercentageIsNotMistakenForTheSamePoints(t *testing.T) {
 	must.Succeed(t, err)
 	if len(f.Kept) != 1 {
 		t.Errorf("20 of 40 points are not reported as different from 20%%: %+v", f)
-	}
-}
-
-func TestLastAttemptInBrightspaceCounts(t *testing.T) {
-	for dates, want := range map[[2]string]string{
-		{"Mar 9, 2026 926 PM", "Mar 9, 2026 1002 PM"}:     "second",
-		{"Mar 31, 2026 1159 PM", "Apr 1, 2026 1201 AM"}:   "second",
-		{"9 March 2026 0926", "10 March 2026 0800"}:       "second",
-		{"2026-03-09 9_26 AM", "2026-03-09 12_00 PM"}:     "second",
-		{"30 apr 2026 0926", "1 mei 2026 0926"}:           "no grade",
-		{"9 mars 2026 09 h 26", "10 mars 2026 08 h 00"}:   "no grade",
-		{"Mar 9, 2026 926 PM", "March 10, 2026 12_00 AM"}: "second",
-	} {
-		const who = "101-77 - Mary-Ann Lee - "
-		got := plan(t, files{
-			who + dates[0] + "/first/raft.go": smallRaft(1), who + dates[1] + "/second/raft.go": smallRaft(2),
-		}, "")
-		source, _, _ := strings.Cut(got, " without ")
-		isChosen := !strings.Contains(source, "no grade")
-		if !strings.HasPrefix(got, "Mary-Ann Lee 101: ") || !strings.Contains(source, want) ||
-			isChosen != (want != "no grade") {
-			t.Errorf("%q: %s", dates, got)
-		}
 	}
 }
 

@@ -1,4 +1,4 @@
-package grade
+package gradebook
 
 import (
 	"fmt"
@@ -25,7 +25,7 @@ var (
 
 // isMoodleGradebook also recognizes translated headers, by the last two columns: a grade with its display type, and the
 // time of the export under a title of several words.
-func isMoodleGradebook(t *table, _ []*Scorecard) bool {
+func isMoodleGradebook(t *table, _ []*Grade) bool {
 	last := len(t.head) - 1
 	endsWithTime := unixTime.MatchString(t.values(t.header + 1)[last]) && len(strings.Fields(t.head[last])) > 3
 	return t.has(moodleFixed) || endsWithTime && moodleAssignment.MatchString(t.head[last-1])
@@ -77,15 +77,15 @@ var (
 	twoDecimals        = regexp.MustCompile(`^\d+[.,]\d\d$`)
 )
 
-func isMoodleWorksheet(t *table, all []*Scorecard) bool { return t.participantsColumn(all) >= 0 }
+func isMoodleWorksheet(t *table, all []*Grade) bool { return t.participantsColumn(all) >= 0 }
 
-func findMoodleStudents(t *table, all []*Scorecard) {
+func findMoodleStudents(t *table, all []*Grade) {
 	t.platform, t.id = Moodle, t.participantsColumn(all)
 	t.people = slices.DeleteFunc(t.people, t.lacksID)
 }
 
 // participantsColumn returns the column with Moodle's identifiers, or -1.
-func (t *table) participantsColumn(all []*Scorecard) int {
+func (t *table) participantsColumn(all []*Grade) int {
 	for at := range t.head {
 		if t.hasParticipants(at, all) {
 			return at
@@ -96,12 +96,12 @@ func (t *table) participantsColumn(all []*Scorecard) int {
 
 // hasParticipants reports whether a column holds Moodle's identifiers, such as "Participant 123". If the word is in an
 // unknown language, one of the numbers must also be the ID of a Moodle submission.
-func (t *table) hasParticipants(at int, all []*Scorecard) bool {
+func (t *table) hasParticipants(at int, all []*Grade) bool {
 	labels, known := map[string]int{}, false
 	for _, cell := range t.column(at) {
 		if m := participant.FindStringSubmatch(cell); m != nil && !teamName.MatchString(t.head[at]) {
 			labels[m[1]]++
-			known = known || isParticipant(m[1]) || len(m[1]) > 3 && slices.ContainsFunc(all, func(one *Scorecard) bool {
+			known = known || isParticipant(m[1]) || len(m[1]) > 3 && slices.ContainsFunc(all, func(one *Grade) bool {
 				return one.platform == Moodle && one.ID == m[2]
 			})
 		}

@@ -1,9 +1,12 @@
-package grade
+package gradebook
 
 import (
+	"archive/zip"
+	"bytes"
 	"encoding/csv"
 	"encoding/json"
 	"fmt"
+	"io/fs"
 	"os"
 	"slices"
 	"strconv"
@@ -25,7 +28,7 @@ func moodleFile(t *testing.T, name string) string {
 }
 
 // moodleClass grades the download of an assignment. Each submission gets its folder's number as points, out of 40.
-func moodleClass(t *testing.T, assignment string) (submissions []*Submission, all []*Scorecard) {
+func moodleClass(t *testing.T, assignment string) (submissions []*Submission, all []*Grade) {
 	t.Helper()
 	dir, download := t.TempDir(), files{}
 	for name := range strings.Lines(moodleFile(t, assignment+"-zip-listing.txt")) {
@@ -34,9 +37,9 @@ func moodleClass(t *testing.T, assignment string) (submissions []*Submission, al
 	must.Succeed(t, toolchain.WriteFiles(dir, download))
 	submissions = found(t, dir)
 	for _, s := range submissions {
-		points, err := strconv.ParseFloat(strings.Split(s.parts[0].path[len(dir):], "_")[1], 64)
+		points, err := strconv.ParseFloat(strings.Split(s.Parts[0].Path[len(dir):], "_")[1], 64)
 		must.Succeed(t, err)
-		all = append(all, &Scorecard{Identity: s.Identity, Points: points, MaxPoints: 40})
+		all = append(all, &Grade{Identity: s.Identity, Points: points, MaxPoints: 40})
 	}
 	return submissions, all
 }
@@ -70,11 +73,15 @@ func TestEveryoneWhoSubmittedInMoodleGetsTheirGradeAndFeedback(t *testing.T) {
 				grades[row["Identifier"]] = row["Grade"]
 			}
 		}
-		archive, undelivered, err := Feedback(submissions, all, Options{}, json.Marshal)
+		archive, undelivered, err := Feedback(submissions, func(i int) ([]byte, error) { return json.Marshal(all[i]) })
 		must.Succeed(t, err)
 		pages := map[string]string{}
-		for name, page := range unzipped(t, string(archive)) {
-			pages[strings.Split(name, "_")[1]] += page
+		z, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
+		must.Succeed(t, err)
+		for _, f := range z.File {
+			page, err := fs.ReadFile(z, f.Name)
+			must.Succeed(t, err)
+			pages[strings.Split(f.Name, "_")[1]] += string(page)
 		}
 		if len(grades) != students || len(pages) != len(all) || len(undelivered) > 0 {
 			t.Errorf("%s: the grades %v, %d pages, and by hand %q", assignment, grades, len(pages), undelivered)
@@ -85,7 +92,7 @@ func TestEveryoneWhoSubmittedInMoodleGetsTheirGradeAndFeedback(t *testing.T) {
 				number = groups[row["Group"]]
 			}
 			isRight := grades[row["Identifier"]] == number &&
-				strings.Contains(pages[number], fmt.Sprintf(`"points":%s,`, number))
+				strings.Contains(pages[number], fmt.Sprintf(`"Points":%s,`, number))
 			if strings.HasPrefix(row["Status"], "Submitted") && !isRight {
 				t.Errorf("%s: %v gets %q and the page %s", assignment, row, grades[row["Identifier"]], pages[number])
 			}
@@ -103,11 +110,11 @@ func TestTeamGetsItsGradeAlthoughMoodleEscapesTheNameOfItsFolder(t *testing.T) {
 		worksheet += fmt.Sprintf("Participant %d,Student %c,%s,,40.00,-\n", 20+i, 'A'+i, team[0])
 	}
 	must.Succeed(t, toolchain.WriteFiles(dir, download))
-	var all []*Scorecard
+	var all []*Grade
 	for _, s := range found(t, dir) {
 		points, err := strconv.ParseFloat(s.ID, 64)
 		must.Succeed(t, err)
-		all = append(all, &Scorecard{Identity: s.Identity, Points: points, MaxPoints: 40})
+		all = append(all, &Grade{Identity: s.Identity, Points: points, MaxPoints: 40})
 	}
 	filled, err := FillTable([]byte(worksheet), TableOptions{}, all)
 	must.Succeed(t, err)

@@ -1,4 +1,4 @@
-package grade
+package gradebook
 
 import (
 	"cmp"
@@ -42,7 +42,7 @@ var (
 // a maximum gets none, so that its points are written as they are.
 //
 // Deprecated: teachers pass the maximum.
-func (t *table) scaleFromLabels(given float64, all []*Scorecard, submitted []string) (err error) {
+func (t *table) scaleFromLabels(given float64, all []*Grade, submitted []string) (err error) {
 	var matched []int
 	found, _ := t.match(all)
 	for i, m := range found {
@@ -236,7 +236,7 @@ func (t *table) countHigher(row []string, at int) (n int) {
 // hasOnlyMaxima reports whether each filled cell of a row, apart from the label Max, is its column's highest number.
 func (t *table) hasOnlyMaxima(row []string) bool {
 	for at, cell := range row {
-		if cell != "" && !isMax(cell) && !thousandOrOne.MatchString(cell) &&
+		if cell != "" && !isMax(cell) && !ThousandOrOne.MatchString(cell) &&
 			(parseDecimal(cell) <= 0 || t.countHigher(row, at) > 0) {
 			return false
 		}

@@ -1,4 +1,4 @@
-package grade
+package gradebook
 
 import "regexp"
 
@@ -12,9 +12,9 @@ type export struct {
 	name     string
 
 	// recognize reports whether a table has this format.
-	recognize func(t *table, all []*Scorecard) bool
+	recognize func(t *table, all []*Grade) bool
 	// findStudents, if not nil, sets the column of the platform's IDs, and removes the rows that are not students.
-	findStudents func(t *table, all []*Scorecard)
+	findStudents func(t *table, all []*Grade)
 	// logins, if not nil, matches the titles of the further columns that identify a student.
 	logins *regexp.Regexp
 	// unmatched says what to export if no row matches a submission. It may be empty.
@@ -167,7 +167,7 @@ var exports = []*export{
 }
 
 // findExport returns the format of a table, or nil for a teacher's own list.
-func findExport(t *table, all []*Scorecard) *export {
+func findExport(t *table, all []*Grade) *export {
 	for _, e := range exports {
 		if e.recognize(t, all) {
 			return e

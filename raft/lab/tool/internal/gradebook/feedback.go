@@ -1,4 +1,4 @@
-package grade
+package gradebook
 
 import (
 	"archive/tar"
@@ -14,35 +14,32 @@ import (
 
 // feedback.go: packs the students' pages into one archive, in the form that their platform takes for a bulk upload.
 
-// FeedbackFile is the archive of feedback pages in OutFolder.
-const FeedbackFile = "feedback.zip"
-
 // feedbackPage is the file name of the feedback page that a student receives.
 const feedbackPage = "feedback.html"
 
 // Feedback returns a zip with each student's feedback page, and the names of the students to whom the platform cannot
-// deliver a page.
+// deliver a page. page returns the page of the submission at an index, or nil if it gets none.
 func Feedback(
-	submissions []*Submission, all []*Scorecard, o Options, page func(any) ([]byte, error),
+	submissions []*Submission, page func(i int) ([]byte, error),
 ) (archive []byte, undelivered []string, err error) {
 	var out bytes.Buffer
 	z := zip.NewWriter(&out)
 	platforms := (&Download{Submissions: submissions}).Platforms()
 	isUploaded := slices.Contains(platforms, Moodle) || slices.Contains(platforms, Canvas)
-	for i, m := range all {
-		if m.Remedy != "" {
-			continue
-		}
-		content, err := page(o.studentReport(m))
+	for i, s := range submissions {
+		content, err := page(i)
 		if err != nil {
 			return nil, nil, err
 		}
-		name := folderOf(submissions[i]) + ".html"
-		switch m.platform {
+		if content == nil {
+			continue
+		}
+		name := FolderOf(s) + ".html"
+		switch s.platform {
 		case Moodle:
-			name = moodleFeedback(m)
+			name = moodleFeedback(s)
 		case Canvas:
-			if name, content, err = canvasFeedback(submissions[i], content); err != nil {
+			if name, content, err = canvasFeedback(s, content); err != nil {
 				return nil, nil, err
 			}
 		default:
@@ -51,7 +48,7 @@ func Feedback(
 			}
 		}
 		if name == "" {
-			undelivered = append(undelivered, m.Name)
+			undelivered = append(undelivered, s.Name)
 		} else if err := addToZip(z, name, content); err != nil {
 			return nil, nil, err
 		}
@@ -71,29 +68,29 @@ func addToZip(z *zip.Writer, name string, content []byte) error {
 // moodleFeedback returns the path in the feedback zip that makes Moodle deliver a page to a submission's authors, or
 // "". Moodle identifies them by the number after the first underscore, which is that of the downloaded folder: a
 // student's or a team's. Early releases of 4.1 need the last underscore, and later ones accept it.
-func moodleFeedback(m *Scorecard) string {
-	if m.ID == "" {
+func moodleFeedback(s *Submission) string {
+	if s.ID == "" {
 		return ""
 	}
-	name := m.Name
-	if m.anonymous {
-		name = strings.TrimSuffix(name, " "+m.ID)
+	name := s.Name
+	if s.anonymous {
+		name = strings.TrimSuffix(name, " "+s.ID)
 	}
 	name = strings.TrimLeft(strings.ReplaceAll(fileName(name), "_", " "), "~")
-	return fmt.Sprintf("%s_%s_assignsubmission_file_/%s", name, m.ID, feedbackPage)
+	return fmt.Sprintf("%s_%s_assignsubmission_file_/%s", name, s.ID, feedbackPage)
 }
 
 // canvasFeedback returns the name and content of the file that Canvas attaches to a submission. Canvas uses the user ID
 // and the ID of a submitted file, and shows the attachment under that file's name. So if the student submitted an
 // archive, the page is wrapped in an archive of the same format. The name is "" if no file was submitted.
 func canvasFeedback(s *Submission, page []byte) (name string, content []byte, err error) {
-	parts := slices.DeleteFunc(slices.Clone(s.parts), func(p part) bool { return p.fileID == "" })
+	parts := slices.DeleteFunc(slices.Clone(s.Parts), func(p Part) bool { return p.FileID == "" })
 	if len(parts) == 0 {
 		return "", nil, nil
 	}
 	var out bytes.Buffer
 	for _, p := range parts {
-		switch name := strings.ToLower(p.name); {
+		switch name := strings.ToLower(p.Name); {
 		case strings.HasSuffix(name, ".zip"):
 			z := zip.NewWriter(&out)
 			err := errors.Join(addToZip(z, feedbackPage, page), z.Close())
@@ -114,7 +111,7 @@ func canvasFeedback(s *Submission, page []byte) (name string, content []byte, er
 
 // canvasName returns a name in which Canvas finds the IDs of a submission and of one of its files. It takes the first
 // two numbers, or the two words after "anon", and ignores a file whose last word begins with "link".
-func canvasName(s *Submission, p part) string {
+func canvasName(s *Submission, p Part) string {
 	person := strings.ReplaceAll(fileName(s.Name), "_", "")
 	switch {
 	case s.anonymous:
@@ -122,5 +119,5 @@ func canvasName(s *Submission, p part) string {
 	case isNumber(person), person == "anon":
 		person = "student"
 	}
-	return fmt.Sprintf("%s_%s_%s%s", person, s.ID, p.fileID, strings.ReplaceAll("_"+p.name, "_link", "_Link"))
+	return fmt.Sprintf("%s_%s_%s%s", person, s.ID, p.FileID, strings.ReplaceAll("_"+p.Name, "_link", "_Link"))
 }

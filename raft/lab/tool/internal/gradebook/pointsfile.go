@@ -1,4 +1,4 @@
-package grade
+package gradebook
 
 import (
 	"bytes"
@@ -12,14 +12,14 @@ import (
 // pointsfile.go: splits the points file into names and values, whether it is text in any encoding, CSV, or an
 // .xlsx workbook.
 
-// MaxSettings limits the size of a points file and of ChoicesFile, in bytes.
+// MaxSettings limits the size of a points file and of the teacher's choices, in bytes.
 const MaxSettings = 1 << 20
 
-// A pointsLine is a line that is neither empty nor a comment.
-type pointsLine struct {
-	number      int
-	text        string
-	name, value string
+// A PointsLine is a line that is neither empty nor a comment.
+type PointsLine struct {
+	Number      int
+	Text        string
+	Name, Value string
 }
 
 // separators can stand between a name and its value. A comma can also be part of a number.
@@ -28,21 +28,27 @@ const separators = ` ,;:=|"'“”`
 // unit matches a percent sign or a word such as "points" after a number.
 var unit = regexp.MustCompile(`(?i)(\d) ?(?:(%)|points?|pts)$`)
 
-func readPointsLines(file []byte) (lines []pointsLine, err error) {
+// Words splits the line at all separators.
+func (l PointsLine) Words() []string {
+	return strings.FieldsFunc(l.Text, func(r rune) bool { return strings.ContainsRune(separators, r) })
+}
+
+// ReadPointsLines returns the lines of a points file.
+func ReadPointsLines(file []byte) (lines []PointsLine, err error) {
 	texts, err := textLines(file)
 	for i, text := range texts {
 		text, _, _ = strings.Cut(normalize(text), "#")
 		if text = strings.Trim(text, separators); text == "" || text == "sep" {
 			continue
 		}
-		l := pointsLine{number: i + 1, text: text, name: text}
+		l := PointsLine{Number: i + 1, Text: text, Name: text}
 		if at := strings.IndexAny(text, separators); at >= 0 {
-			l.name, l.value = text[:at], strings.TrimLeft(text[at:], separators)
+			l.Name, l.Value = text[:at], strings.TrimLeft(text[at:], separators)
 		}
-		if isNumber(strings.TrimSuffix(strings.ReplaceAll(l.name, ".", ""), "%")) && l.value != "" {
-			l.name, l.value = l.value, l.name // the columns are swapped
+		if isNumber(strings.TrimSuffix(strings.ReplaceAll(l.Name, ".", ""), "%")) && l.Value != "" {
+			l.Name, l.Value = l.Value, l.Name // the columns are swapped
 		}
-		l.value = unit.ReplaceAllString(l.value, "$1$2")
+		l.Value = unit.ReplaceAllString(l.Value, "$1$2")
 		lines = append(lines, l)
 	}
 	return lines, err
@@ -53,7 +59,7 @@ func textLines(file []byte) (lines []string, err error) {
 	if len(file) > MaxSettings {
 		return nil, fmt.Errorf("it is larger than %d MiB", MaxSettings>>20)
 	}
-	if bytes.HasPrefix(file, []byte(zipMagic)) {
+	if bytes.HasPrefix(file, []byte(ZipMagic)) {
 		sheets, err := readWorkbook(file, 8*MaxSettings)
 		if err != nil {
 			return nil, err
@@ -133,21 +139,4 @@ func joinCells(rows [][]string) (lines []string) {
 		lines = append(lines, strings.Join(cells, " "))
 	}
 	return lines
-}
-
-// keyword matches a word that looks like a part, a test or a setting, even a misspelled one.
-var keyword = regexp.MustCompile(`(^|[ ,;])([1-5][A-Da-d]|[A-Da-d]|Test[A-Z]\w*|` +
-	`(?i:runs|reliable|service|findings|races|delays))([ ,;]|$)`)
-
-// isTitle reports whether a line is a title or a table header, which is skipped instead of parsed.
-func (l pointsLine) isTitle(p *Points) bool {
-	if _, _, err := parseNumber(l.value); err == nil || keyword.MatchString(l.text) {
-		return false
-	}
-	for word := range strings.FieldsFuncSeq(l.text, func(r rune) bool { return strings.ContainsRune(separators, r) }) {
-		if _, err := p.find(word); err == nil {
-			return false
-		}
-	}
-	return !isSetting(l.name) || strings.EqualFold(l.name, "raft") && strings.Contains(l.value, " ")
 }

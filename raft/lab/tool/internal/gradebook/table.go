@@ -1,10 +1,11 @@
-package grade
+package gradebook
 
 import (
 	"cmp"
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -12,6 +13,20 @@ import (
 
 // ErrTable means that a table cannot be filled. The returned error says why.
 var ErrTable = errors.New("the table cannot be filled")
+
+// A Grade is the result of one submission.
+type Grade struct {
+	Identity
+	Points, MaxPoints float64
+	// IsEmpty is set if the teacher has to decide. The student's cell is then left alone.
+	IsEmpty bool
+}
+
+// Round rounds points to two decimal places.
+func Round(x float64) float64 { return float64(int64(x*100+0.5)) / 100 }
+
+// FormatNumber formats points without an exponent or trailing zeros.
+func FormatNumber(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
 
 // TableOptions override what FillTable detects. All are optional.
 type TableOptions struct {
@@ -67,7 +82,7 @@ type ExampleCell struct {
 }
 
 // FillTable writes each student's grade into a column. The points are scaled to the column's maximum grade.
-func FillTable(file []byte, o TableOptions, all []*Scorecard) (*Filled, error) {
+func FillTable(file []byte, o TableOptions, all []*Grade) (*Filled, error) {
 	t, err := readTable(file, o, all)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrTable, err)
@@ -84,14 +99,14 @@ func FillTable(file []byte, o TableOptions, all []*Scorecard) (*Filled, error) {
 		f.instructions = t.export.upload.instructions
 	}
 	var edits []edit
-	used := map[*Scorecard]bool{}
+	used := map[*Grade]bool{}
 	found, doubts := t.match(all)
 	for i, row := range t.people {
 		m, who := found[i], t.describeRow(row)
 		var perhaps []string
 		for _, m := range doubts[i] {
 			name := m.Name
-			isNamesake := func(other *Scorecard) bool { return other != m && other.Name == m.Name }
+			isNamesake := func(other *Grade) bool { return other != m && other.Name == m.Name }
 			if m.ID != "" && slices.ContainsFunc(all, isNamesake) {
 				name += " " + m.ID
 			}
@@ -135,13 +150,13 @@ func FillTable(file []byte, o TableOptions, all []*Scorecard) (*Filled, error) {
 var placeholders = []string{"", "-", "–", "—", "needs grading", "needs marking", "in progress"}
 
 // fill returns the edit that puts a grade into a row, or nil if the cell must stay as it is.
-func (f *Filled) fill(t *table, row int, m *Scorecard, overwrite bool) []edit {
-	if m.Remedy != "" {
+func (f *Filled) fill(t *table, row int, m *Grade, overwrite bool) []edit {
+	if m.IsEmpty {
 		return nil
 	}
 	points, old := m.Points, t.values(row)[t.target]
 	if t.maxGrade > 0 && m.MaxPoints > 0 {
-		points = round(points * t.maxGrade / m.MaxPoints)
+		points = Round(points * t.maxGrade / m.MaxPoints)
 	}
 	if t.hasFormula(row, t.target) {
 		old = "a formula"
@@ -179,12 +194,12 @@ func (t *table) newEdit(row int, grade float64) edit {
 }
 
 // example returns the cell that a row would get if its submission had full points.
-func (t *table) example(row int, m *Scorecard) ExampleCell {
+func (t *table) example(row int, m *Grade) ExampleCell {
 	separator := t.separator
 	if t.export != nil && t.export.upload != nil {
 		separator = t.export.upload.separator(t)
 	}
-	e := t.newEdit(row, round(cmp.Or(t.maxGrade, m.MaxPoints)))
+	e := t.newEdit(row, Round(cmp.Or(t.maxGrade, m.MaxPoints)))
 	return ExampleCell{Student: t.describeRow(row), Cell: e.text(separator), Grade: e.points, Unit: t.unit}
 }
 

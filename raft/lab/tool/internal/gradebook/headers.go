@@ -1,4 +1,4 @@
-package grade
+package gradebook
 
 import (
 	"fmt"
@@ -24,7 +24,7 @@ var (
 
 // isCanvas needs more than the columns Student and ID, because a teacher's own list may have them too: either a column
 // of SIS IDs, or a row without an ID directly below the header.
-func isCanvas(t *table, _ []*Scorecard) bool {
+func isCanvas(t *table, _ []*Grade) bool {
 	ids := t.matching(canvasID)
 	if len(ids) != 1 || !t.has(canvasAssignment) {
 		return false
@@ -34,7 +34,7 @@ func isCanvas(t *table, _ []*Scorecard) bool {
 	return (len(t.matching(canvasStudent)) == 1 || hasSplitNames) && (t.has(canvasSIS) || hasHeading)
 }
 
-func findCanvasStudents(t *table, _ []*Scorecard) {
+func findCanvasStudents(t *table, _ []*Grade) {
 	t.platform, t.id, t.names = Canvas, t.matching(canvasID)[0], t.matching(canvasStudent)
 	t.people = slices.DeleteFunc(t.people, t.lacksID)
 }
@@ -91,7 +91,7 @@ var (
 )
 
 // isBrightspace also recognizes translated headers, by the # that begins and ends each row.
-func isBrightspace(t *table, _ []*Scorecard) bool {
+func isBrightspace(t *table, _ []*Grade) bool {
 	first := t.values(t.header + 1)
 	isMarked := strings.HasPrefix(first[0], "#") && first[len(first)-1] == "#"
 	return isMarked || t.has(brightspaceEnd) || t.has(brightspaceMax)
@@ -136,9 +136,9 @@ var (
 	blackboardPercent = regexp.MustCompile(`(?i)p(er|or|our|ro)[cz]ent|процент|百分|%`)
 )
 
-func isBlackboard(t *table, _ []*Scorecard) bool { return t.has(blackboardColumn) }
+func isBlackboard(t *table, _ []*Grade) bool { return t.has(blackboardColumn) }
 
-func findBlackboardStudents(t *table, _ []*Scorecard) {
+func findBlackboardStudents(t *table, _ []*Grade) {
 	const defaultColumn = 2 // the username follows the last and the first name
 	if found := t.matching(blackboardUsername); len(found) > 0 {
 		t.platform, t.id = Blackboard, found[0]
@@ -207,12 +207,12 @@ func (t *table) classroomRow(label *regexp.Regexp) int {
 	return -1
 }
 
-func isClassroom(t *table, _ []*Scorecard) bool {
+func isClassroom(t *table, _ []*Grade) bool {
 	hasHeaders := t.has(lastName) && t.has(firstName) && t.has(classroomEmail)
 	return hasHeaders && (t.classroomRow(classroomDate) >= 0 || t.classroomRow(classroomPoints) >= 0)
 }
 
-func findClassroomStudents(t *table, _ []*Scorecard) {
+func findClassroomStudents(t *table, _ []*Grade) {
 	headings := []int{t.classroomRow(classroomDate), t.classroomRow(classroomPoints)}
 	t.people = slices.DeleteFunc(t.people, func(row int) bool {
 		return slices.Contains(headings, row) || strings.EqualFold(t.values(row)[0], "Class average")
@@ -249,7 +249,7 @@ var (
 
 const gradescopeTotal = "Total Score"
 
-func isGradescope(t *table, _ []*Scorecard) bool {
+func isGradescope(t *table, _ []*Grade) bool {
 	hasScores := slices.Contains(t.head, gradescopeTotal) || t.has(gradescopeDetail)
 	return len(t.matching(gradescopeKey)) == 2 && t.has(gradescopeMax) && hasScores
 }

@@ -1,4 +1,4 @@
-package grade
+package gradebook
 
 import (
 	"strings"
@@ -15,7 +15,7 @@ import (
 )
 
 // gradeFolders returns scorecards for folders with the given names. The first has 1 point, the second 2, and so on.
-func gradeFolders(t *testing.T, names ...string) (all []*Scorecard) {
+func gradeFolders(t *testing.T, names ...string) (all []*Grade) {
 	t.Helper()
 	dir, points := t.TempDir(), map[string]float64{}
 	for i, name := range names {
@@ -23,7 +23,7 @@ func gradeFolders(t *testing.T, names ...string) (all []*Scorecard) {
 		points[name] = float64(i + 1)
 	}
 	for _, s := range found(t, dir) {
-		all = append(all, &Scorecard{Identity: s.Identity, Points: points[s.Name]})
+		all = append(all, &Grade{Identity: s.Identity, Points: points[s.Name]})
 	}
 	return all
 }

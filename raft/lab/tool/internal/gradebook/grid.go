@@ -1,4 +1,4 @@
-package grade
+package gradebook
 
 import (
 	"bytes"
@@ -63,7 +63,7 @@ type edit struct {
 
 // text returns the cell as a CSV file with the given separator has it.
 func (e edit) text(separator byte) string {
-	text := formatNumber(e.points)
+	text := FormatNumber(e.points)
 	if separator == ';' {
 		text = strings.ReplaceAll(text, ".", ",")
 	}
@@ -78,7 +78,7 @@ func readGrids(file []byte, names []string) ([]*grid, error) {
 	switch {
 	case len(file) > MaxTable:
 		return nil, fmt.Errorf("it is larger than %d MiB", MaxTable>>20)
-	case bytes.HasPrefix(file, []byte(zipMagic)):
+	case bytes.HasPrefix(file, []byte(ZipMagic)):
 		return readWorkbook(file, maxWorkbook)
 	case bytes.HasPrefix(file, []byte("\xd0\xcf\x11\xe0")):
 		return nil, errors.New("it is in Excel's old .xls format, or has a password: save it as .xlsx or CSV without one")
@@ -265,3 +265,6 @@ func split(text string, separator byte) (rows [][]span) {
 	}
 	return rows
 }
+
+// ZipMagic begins a zip file, such as a workbook.
+const ZipMagic = "PK\x03\x04"

@@ -1,4 +1,4 @@
-package grade
+package gradebook
 
 import (
 	"errors"
@@ -46,7 +46,7 @@ type table struct {
 const headerRows = 30
 
 // readTable finds the layout of a table.
-func readTable(file []byte, o TableOptions, all []*Scorecard) (*table, error) {
+func readTable(file []byte, o TableOptions, all []*Grade) (*table, error) {
 	var names []string
 	for _, m := range all {
 		names = append(names, m.Name)

@@ -1,4 +1,4 @@
-package grade
+package gradebook
 
 import (
 	"encoding/csv"
@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/tool/toolchain"
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
@@ -98,26 +97,12 @@ func TestStudentCalledMaxSetsNoScaleInAnyRow(t *testing.T) {
 func TestCanvasGetsOnlyTheRowsThatChange(t *testing.T) {
 	const head = "Student,ID,Lab 3 (7)\nPoints Possible,,50\n"
 	all := marks(t, "graded, 1, 25\nungraded, 2, 0\nkept, 3, 9\nsame, 4, 9")
-	all[1].Remedy = "choose"
+	all[1].IsEmpty = true
 	f, err := FillTable([]byte(head+"absent,5,\ngraded,1,\nungraded,2,\nkept,3,7\nsame,4,9\n"),
 		TableOptions{Column: "Lab 3"}, all)
 	must.Succeed(t, err)
 	if string(f.Table) != head+"graded,1,25\n" {
 		t.Errorf("%s", f.Table)
-	}
-}
-
-func TestSummaryIsMarkedAsUTF8AndCanBeReplaced(t *testing.T) {
-	table, err := Table(marks(t, "Jörg Müller, 1, 25"))
-	must.Succeed(t, err)
-	unmarked, isMarked := strings.CutPrefix(string(table), "\xef\xbb\xbf")
-	if !isMarked {
-		t.Errorf("Excel would misread %q", table)
-	}
-	for _, old := range []string{string(table), unmarked} {
-		dir := t.TempDir()
-		must.Succeed(t, toolchain.WriteFiles(dir, files{TableFile: old}))
-		must.Succeed(t, CheckOutputs(dir))
 	}
 }
 
@@ -184,7 +169,7 @@ const refused = "refused until -max is given"
 func maxOrRefusal(f *Filled, err error) string {
 	switch {
 	case err == nil:
-		return formatNumber(f.Max)
+		return FormatNumber(f.Max)
 	case strings.Contains(err.Error(), "-max"):
 		return refused
 	}

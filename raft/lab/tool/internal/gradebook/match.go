@@ -1,4 +1,4 @@
-package grade
+package gradebook
 
 import (
 	"slices"
@@ -14,20 +14,20 @@ import (
 
 // A person is a student with a scorecard. The members of a Gradescope team share a scorecard.
 type person struct {
-	*Scorecard
+	*Grade
 	name   []string // split into words
 	logins []string
 }
 
 // peopleOf returns the students of all scorecards.
-func peopleOf(all []*Scorecard) (people []person) {
+func peopleOf(all []*Grade) (people []person) {
 	for _, m := range all {
 		names := m.Team
 		if len(names) == 0 {
 			names = []string{m.Name}
 		}
 		for i, name := range names {
-			p := person{Scorecard: m, name: words(name)}
+			p := person{Grade: m, name: words(name)}
 			if i < len(m.logins) {
 				p.logins = m.logins[i]
 			}
@@ -205,7 +205,7 @@ func (t *table) qualities(lines []rowKeys, p person, ids, patterns map[string]bo
 
 // match returns the matching scorecard for each student row, or nil. For an ambiguous row, doubts lists the scorecards
 // that might match.
-func (t *table) match(all []*Scorecard) (found []*Scorecard, doubts [][]*Scorecard) {
+func (t *table) match(all []*Grade) (found []*Grade, doubts [][]*Grade) {
 	people, ids := peopleOf(all), map[string]bool{}
 	var lines []rowKeys
 	for _, row := range t.people {
@@ -226,7 +226,7 @@ func (t *table) match(all []*Scorecard) (found []*Scorecard, doubts [][]*Scoreca
 			}
 		}
 	}
-	found, doubts = make([]*Scorecard, len(lines)), make([][]*Scorecard, len(lines))
+	found, doubts = make([]*Grade, len(lines)), make([][]*Grade, len(lines))
 	for i := range lines {
 		var sure, maybe []int
 		for k, how := range fits[i] {
@@ -237,14 +237,14 @@ func (t *table) match(all []*Scorecard) (found []*Scorecard, doubts [][]*Scoreca
 			}
 		}
 		if len(sure) == 1 || len(sure) == 0 && len(maybe) == 1 && best[maybe[0]] >= byName && claims[maybe[0]] == 1 {
-			found[i] = people[append(sure, maybe...)[0]].Scorecard
+			found[i] = people[append(sure, maybe...)[0]].Grade
 			continue
 		}
 		if len(sure) == 0 {
 			sure = maybe
 		}
 		for _, k := range sure {
-			doubts[i] = append(doubts[i], people[k].Scorecard)
+			doubts[i] = append(doubts[i], people[k].Grade)
 		}
 	}
 	return found, doubts
@@ -274,6 +274,9 @@ func sameName(one, other []string) bool {
 	}
 	return false
 }
+
+// SameName reports whether two names differ only in case and punctuation.
+func SameName(a, b string) bool { return slices.Equal(words(a), words(b)) }
 
 // words splits a name into lowercase words. It drops punctuation, which platforms omit, and normalizes Unicode, because
 // some systems write ö as two code points.

@@ -1,4 +1,4 @@
-package grade
+package gradebook
 
 import (
 	"errors"
@@ -24,15 +24,6 @@ func TestLargeTablesAreReadOrRefusedBeforeAllocating(t *testing.T) {
 		runtime.ReadMemStats(&after)
 		if allocated := after.TotalAlloc - before.TotalAlloc; !errors.Is(err, test.want) || allocated > 48<<20 {
 			t.Errorf("%s: %v, after allocating %d MiB", name, err, allocated>>20)
-		}
-	}
-}
-
-func TestLargePointsFilesAreRefused(t *testing.T) {
-	padding := strings.Repeat(" ", 9*MaxSettings)
-	for _, file := range []string{"3A 1" + padding, files{"sheet.xml": padding}.zip(t)} {
-		if _, err := ParsePoints(nil, []byte(file)); err == nil || !strings.Contains(err.Error(), "larger than") {
-			t.Error(err)
 		}
 	}
 }

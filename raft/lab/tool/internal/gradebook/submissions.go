@@ -1,13 +1,15 @@
-package grade
+package gradebook
 
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"io/fs"
 	"maps"
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -38,22 +40,22 @@ type Identity struct {
 // A Submission has the files of one student or team.
 type Submission struct {
 	Identity
-	// Choice is the path of the Raft to grade, if the teacher has chosen it: see ReadChoices.
+	// Choice is the path of the Raft to grade, if the teacher has chosen it: see grade.ReadChoices.
 	Choice string
 
-	classChoice string // the path that the teacher has chosen for everybody without a Choice
+	ClassChoice string // the path that the teacher has chosen for everybody without a Choice
 
-	parts  []part
-	folder string // overrides the folder name in OutFolder after a name collision
+	Parts  []Part
+	folder string // overrides the result of FolderOf after a name collision
 }
 
-// A part is one file or folder of a submission. Canvas and Blackboard put all students' files into one folder.
-type part struct {
-	path    string // its path on disk
-	name    string // the name that the student gave it
-	attempt string // a sortable timestamp, if the platform keeps several attempts
-	fileID  string // Canvas's file number
-	receipt bool   // it is Blackboard's receipt, not a student's file
+// A Part is one file or folder of a submission. Canvas and Blackboard put all students' files into one folder.
+type Part struct {
+	Path      string // its path on disk
+	Name      string // the name that the student gave it
+	Attempt   string // a sortable timestamp, if the platform keeps several attempts
+	FileID    string // Canvas's file number
+	IsReceipt bool   // it is Blackboard's receipt, not a student's file
 }
 
 // A Download is the content of a folder of submissions.
@@ -74,13 +76,14 @@ func (d *Download) Platforms() (all []Platform) {
 	return all
 }
 
-// Find returns the submissions in a folder, skipping the paths in own, which are the teacher's files.
-func Find(dir string, own ...string) (*Download, error) {
+// Find returns the submissions in a folder, skipping the paths in own, which are the teacher's files. FolderOf gives no
+// submission one of the reserved names, which must be in lower case.
+func Find(dir string, own, reserved []string) (*Download, error) {
 	if info, err := os.Stat(dir); err == nil && !info.IsDir() {
 		return nil, fmt.Errorf("%s is a file: unpack the download, and name its folder", dir)
 	}
 	f := &finder{top: dir}
-	for _, name := range append(own, filepath.Join(dir, OutFolder), filepath.Join(dir, TableFile)) {
+	for _, name := range own {
 		if info, err := os.Stat(name); err == nil {
 			f.own = append(f.own, info)
 		}
@@ -99,9 +102,12 @@ func Find(dir string, own ...string) (*Download, error) {
 		return cmp.Or(strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)),
 			strings.Compare(a.ID, b.ID), strings.Compare(a.Name, b.Name))
 	})
-	separateFolders(d.Submissions)
+	separateFolders(d.Submissions, reserved)
 	return d, nil
 }
+
+// maxSmallFile limits a file that is read only to learn whose it is, in bytes.
+const maxSmallFile = 1 << 20
 
 // maxWrappers limits how many enclosing folders Find descends through.
 const maxWrappers = 4
@@ -122,11 +128,11 @@ func (f *finder) read(dir string, depth int) (*Download, error) {
 	alone := len(merged(d.Submissions)) == 1
 	var kept, wrappers []*Submission
 	for _, s := range d.Submissions {
-		if s.platform != Folders || len(s.parts) == 0 || !isFolder(s.parts[0].path) || holdsCode(s.parts[0].path) {
+		if s.platform != Folders || len(s.Parts) == 0 || !IsFolder(s.Parts[0].Path) || holdsCode(s.Parts[0].Path) {
 			kept = append(kept, s)
 			continue
 		}
-		inside, err := f.read(s.parts[0].path, depth+1)
+		inside, err := f.read(s.Parts[0].Path, depth+1)
 		if err != nil {
 			return nil, err
 		}
@@ -139,10 +145,10 @@ func (f *finder) read(dir string, depth int) (*Download, error) {
 		d.Skipped = append(d.Skipped, inside.Skipped...)
 	}
 	d.Submissions = slices.DeleteFunc(kept, func(s *Submission) bool { // drop archives already unpacked as a folder
-		packed := s.platform == Folders && filepath.Dir(s.parts[0].path) == filepath.Clean(dir) &&
+		packed := s.platform == Folders && filepath.Dir(s.Parts[0].Path) == filepath.Clean(dir) &&
 			slices.ContainsFunc(wrappers, func(w *Submission) bool { return w.Name == s.Name })
 		if packed {
-			d.Skipped = append(d.Skipped, f.relative(s.parts[0].path))
+			d.Skipped = append(d.Skipped, f.relative(s.Parts[0].Path))
 		}
 		return packed
 	})
@@ -171,29 +177,29 @@ func (f *finder) list(dir string) (*Download, error) {
 		delete(named, e.Name())
 		switch {
 		case s != nil:
-		case e.IsDir() && madeByTabraft(os.DirFS(at), "."):
+		case e.IsDir() && MadeByTabraft(os.DirFS(at), "."):
 			d.Skipped = append(d.Skipped, f.relative(at))
 			continue
 		case e.IsDir():
-			s = &Submission{Identity: Identity{Name: e.Name(), platform: Folders}, parts: []part{{name: e.Name()}}}
+			s = &Submission{Identity: Identity{Name: e.Name(), platform: Folders}, Parts: []Part{{Name: e.Name()}}}
 		case submission.Stem(e.Name()) != e.Name() || e.Type()&fs.ModeSymlink != 0:
-			s = newSubmission(Folders, submission.Stem(e.Name()), "", part{name: e.Name()})
+			s = newSubmission(Folders, submission.Stem(e.Name()), "", Part{Name: e.Name()})
 		default:
 			loose = append(loose, e.Name())
 			continue
 		}
-		s.parts[0].path = at
+		s.Parts[0].Path = at
 		d.Submissions = append(d.Submissions, s)
 	}
 	// The platform lists the remaining submissions, but their folders are missing.
 	for _, name := range slices.Sorted(maps.Keys(named)) {
-		named[name].parts = nil
+		named[name].Parts = nil
 		d.Submissions = append(d.Submissions, named[name])
 	}
 	for _, name := range loose { // attach a file such as anna.pdf to the submission anna.zip
 		at, person := filepath.Join(dir, name), strings.TrimSuffix(name, filepath.Ext(name))
 		if i := slices.IndexFunc(d.Submissions, func(s *Submission) bool { return s.Name == person }); i >= 0 {
-			d.Submissions[i].parts = append(d.Submissions[i].parts, part{path: at, name: name})
+			d.Submissions[i].Parts = append(d.Submissions[i].Parts, Part{Path: at, Name: name})
 		} else {
 			d.Skipped = append(d.Skipped, f.relative(at))
 		}
@@ -219,7 +225,7 @@ func merged(entries []*Submission) (all []*Submission) {
 			all = append(all, people[key])
 		}
 		one := people[key]
-		one.parts, one.Late = append(one.parts, s.parts...), one.Late || s.Late
+		one.Parts, one.Late = append(one.Parts, s.Parts...), one.Late || s.Late
 		if len(s.otherIDs) == 0 { // this file's name is unambiguous
 			one.otherIDs = nil
 		}
@@ -227,8 +233,8 @@ func merged(entries []*Submission) (all []*Submission) {
 	return all
 }
 
-// folderOf returns the name of a student's folder in OutFolder. It is safe on every system.
-func folderOf(s *Submission) string {
+// FolderOf returns the name of the folder for a student's results. It is safe on every system.
+func FolderOf(s *Submission) string {
 	if s.folder != "" {
 		return s.folder
 	}
@@ -251,26 +257,28 @@ func fileName(text string) string {
 }
 
 // separateFolders gives each student a folder of their own, also on systems that ignore case.
-func separateFolders(all []*Submission) {
-	taken := map[string]bool{
-		StudentsFolder: true, solutionFolder: true, "con": true, "prn": true, "aux": true, "nul": true,
-	}
-	for _, name := range outFiles {
+func separateFolders(all []*Submission, reserved []string) {
+	taken := map[string]bool{"con": true, "prn": true, "aux": true, "nul": true}
+	for _, name := range reserved {
 		taken[name] = true
 	}
 	for _, s := range all {
-		base := folderOf(s)
-		for n := 2; taken[strings.ToLower(norm.NFC.String(folderOf(s)))]; n++ {
+		base := FolderOf(s)
+		for n := 2; taken[strings.ToLower(norm.NFC.String(FolderOf(s)))]; n++ {
 			s.folder = fmt.Sprintf("%s (%d)", base, n)
 		}
-		taken[strings.ToLower(norm.NFC.String(folderOf(s)))] = true
+		taken[strings.ToLower(norm.NFC.String(FolderOf(s)))] = true
 	}
 }
 
-func isFolder(at string) bool {
+// IsFolder reports whether a path is a folder, and not a link to one.
+func IsFolder(at string) bool {
 	info, err := os.Lstat(at)
 	return err == nil && info.IsDir()
 }
+
+// DeclaresMake matches the source of a Raft.
+var DeclaresMake = regexp.MustCompile(`(?m)^func Make\(`)
 
 // holdsCode reports whether a folder is one student's code, as opposed to a folder of submissions.
 func holdsCode(dir string) bool {
@@ -283,7 +291,7 @@ func holdsCode(dir string) bool {
 		}
 		if named[e.Name()] == nil && filepath.Ext(e.Name()) == ".go" && !submission.IsClutter(e.Name()) {
 			goFiles++
-			if text, _ := ReadFile(filepath.Join(dir, e.Name()), maxSmallFile); declaresMake.Match(text) {
+			if text, _ := ReadFile(filepath.Join(dir, e.Name()), maxSmallFile); DeclaresMake.Match(text) {
 				rafts++
 			}
 		}
@@ -292,12 +300,26 @@ func holdsCode(dir string) bool {
 	return goFiles > 0 && (rafts < goFiles || rafts < 3)
 }
 
-// madeByTabraft reports whether -similar or -gradescope has written a folder.
-func madeByTabraft(files fs.FS, folder string) bool {
+// MadeByTabraft reports whether -similar or -gradescope has written a folder.
+func MadeByTabraft(files fs.FS, folder string) bool {
 	has := func(name string) bool {
 		_, err := fs.Stat(files, path.Join(folder, name))
 		return err == nil
 	}
 	return has("base/skeleton") && (has("hand-ins") || has("base/textbook")) ||
 		has("run_autograder") && has("setup.sh") && has("tabraft")
+}
+
+// ReadFile reads a file of at most limit bytes.
+func ReadFile(name string, limit int64) ([]byte, error) {
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	all, err := io.ReadAll(io.LimitReader(f, limit+1))
+	if err == nil && int64(len(all)) > limit {
+		return nil, fmt.Errorf("%s is larger than %d MiB", name, limit>>20)
+	}
+	return all, err
 }

@@ -1,4 +1,4 @@
-package grade
+package gradebook
 
 import (
 	"regexp"
@@ -28,7 +28,7 @@ var (
 )
 
 // findStudents finds the column of a platform's IDs, and removes the rows of an export that are not students.
-func (t *table) findStudents(all []*Scorecard) {
+func (t *table) findStudents(all []*Grade) {
 	students, ids := t.matching(canvasStudent), t.matching(canvasID)
 	switch {
 	case t.export != nil && t.export.findStudents != nil:
@@ -100,7 +100,7 @@ func (t *table) findPeople(submitted []string) {
 
 // preferOwnColumns drops the columns that may be about somebody else, such as "Proctor name", unless the remaining
 // ones match no submission. A student has many logins, so "Forum login" stays if it agrees with the remaining ones.
-func (t *table) preferOwnColumns(all []*Scorecard) {
+func (t *table) preferOwnColumns(all []*Grade) {
 	qualifies := func(word string) bool {
 		return !slices.ContainsFunc([]*regexp.Regexp{personName, loginName, teamName, plainWord},
 			func(known *regexp.Regexp) bool { return known.MatchString(word) })
@@ -116,7 +116,7 @@ func (t *table) preferOwnColumns(all []*Scorecard) {
 		narrow.names, narrow.teams = own(t.names), own(t.teams)
 	}
 	found, _ := narrow.match(all)
-	if !slices.ContainsFunc(found, func(m *Scorecard) bool { return m != nil }) {
+	if !slices.ContainsFunc(found, func(m *Grade) bool { return m != nil }) {
 		return
 	}
 	t.names, t.teams = narrow.names, narrow.teams
@@ -127,7 +127,7 @@ func (t *table) preferOwnColumns(all []*Scorecard) {
 }
 
 // contradicts reports whether a column is ambiguous, or pairs a row or a submission differently than found does.
-func (t *table) contradicts(at int, found, all []*Scorecard) bool {
+func (t *table) contradicts(at int, found, all []*Grade) bool {
 	alone := table{grid: t.grid, head: t.head, people: t.people, id: -1, repository: -1, identifying: []int{at}}
 	named, doubts := alone.match(all)
 	for i, m := range named {

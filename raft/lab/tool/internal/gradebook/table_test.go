@@ -1,4 +1,4 @@
-package grade
+package gradebook
 
 import (
 	"errors"
@@ -25,13 +25,13 @@ func encodeUTF16(text string) string {
 }
 
 // marks parses lines such as "Jane Doe, 55, 25": the name, the platform's ID for the student, and the points out of 50.
-func marks(t *testing.T, lines string) (all []*Scorecard) {
+func marks(t *testing.T, lines string) (all []*Grade) {
 	t.Helper()
 	for line := range strings.Lines(strings.TrimSpace(lines)) {
 		fields := strings.Split(strings.TrimSpace(line), ", ")
 		points, err := strconv.ParseFloat(fields[2], 64)
 		must.Succeed(t, err)
-		m := &Scorecard{Identity: Identity{Name: fields[0], ID: fields[1]}, Points: points, MaxPoints: 50}
+		m := &Grade{Identity: Identity{Name: fields[0], ID: fields[1]}, Points: points, MaxPoints: 50}
 		if team := strings.Split(m.Name, " and "); len(team) > 1 {
 			m.Team = team
 		}
@@ -191,7 +191,7 @@ func TestWorksheetSavedByExcel(t *testing.T) {
 	for _, file := range []string{table, "\xef\xbb\xbf" + table, encodeUTF16(table),
 		strings.Replace(table, "sep=;\r\n", "", 1)} {
 		got, err := FillTable([]byte(file), TableOptions{},
-			[]*Scorecard{{Identity: Identity{Name: "Ana García López", ID: "101"}, Points: 43.75, MaxPoints: 50}})
+			[]*Grade{{Identity: Identity{Name: "Ana García López", ID: "101"}, Points: 43.75, MaxPoints: 50}})
 		if err != nil || string(got.Table) != want {
 			t.Errorf("%+v, %v", got, err)
 		}
@@ -300,7 +300,7 @@ func TestIDWithoutItsLeadingZerosIsAmbiguous(t *testing.T) {
 func TestFilledCellsStayUnlessAsked(t *testing.T) {
 	const list = "name,grade\nJane,3\nRita,7.0\nMax,-\nTom\nSue,1\n"
 	all := marks(t, "Jane, , 7\nRita, , 7\nMax, , 7\nTom, , 7\nSue, , 0")
-	all[4].Remedy = "choose"
+	all[4].IsEmpty = true
 	got, err := FillTable([]byte(list), TableOptions{}, all)
 	must.Succeed(t, err)
 	if string(got.Table) != "name,grade\nJane,3\nRita,7.0\nMax,7\nTom,7\nSue,1\n" ||
@@ -317,9 +317,9 @@ func TestFilledCellsStayUnlessAsked(t *testing.T) {
 func TestRepositoriesAreFoundByLogin(t *testing.T) {
 	dir := t.TempDir()
 	must.Succeed(t, toolchain.WriteFiles(dir, files{"lab-3-jd-1/raft.go": "", "lab-3-jd-2/raft.go": ""}))
-	var all []*Scorecard
+	var all []*Grade
 	for i, h := range found(t, dir) {
-		all = append(all, &Scorecard{Identity: h.Identity, Points: float64(i)})
+		all = append(all, &Grade{Identity: h.Identity, Points: float64(i)})
 	}
 	const roster = "name,github_username,grade\nJane Doe,JD-2,%\nJane Doe,jd-1,$\n"
 	got, err := FillTable([]byte(strings.NewReplacer("%", "", "$", "").Replace(roster)), TableOptions{}, all)
@@ -400,4 +400,14 @@ func TestPlatformGetsNoCommentsAndUTF8(t *testing.T) {
 			t.Errorf("%s", got.Table)
 		}
 	}
+}
+
+type files = map[string]string
+
+// found returns the submissions in a folder.
+func found(t *testing.T, dir string) []*Submission {
+	t.Helper()
+	download, err := Find(dir, nil, nil)
+	must.Succeed(t, err)
+	return download.Submissions
 }

@@ -1,4 +1,4 @@
-package grade
+package gradebook
 
 import (
 	"archive/zip"
@@ -99,7 +99,7 @@ var exponent = regexp.MustCompile(`^\d(\.\d+)?E\+\d+$`)
 func unabbreviatedNumber(book *excelize.File, sheet, cell, shown string) string {
 	raw, _ := book.GetCellValue(sheet, cell, excelize.Options{RawCellValue: true})
 	if x, err := strconv.ParseFloat(raw, 64); err == nil && raw != shown {
-		return formatNumber(x)
+		return FormatNumber(x)
 	}
 	return shown
 }

@@ -1,4 +1,4 @@
-package grade
+package gradebook
 
 import (
 	"cmp"
@@ -80,7 +80,7 @@ func moodleSubmissions(_ string, names []string) (map[string]*Submission, error)
 	found := map[string]*Submission{}
 	for _, name := range names {
 		if m := moodleName.FindStringSubmatch(name); m != nil {
-			found[name] = newSubmission(Moodle, m[1], m[2], part{name: cmp.Or(m[3], name)})
+			found[name] = newSubmission(Moodle, m[1], m[2], Part{Name: cmp.Or(m[3], name)})
 		}
 	}
 	return found, nil
@@ -99,7 +99,7 @@ func blackboardSubmissions(dir string, names []string) (map[string]*Submission, 
 				login = longer
 			}
 		}
-		p := part{name: cmp.Or(m[3], "the text of the submission"), attempt: m[2], receipt: m[3] == ""}
+		p := Part{Name: cmp.Or(m[3], "the text of the submission"), Attempt: m[2], IsReceipt: m[3] == ""}
 		found[name] = newSubmission(Blackboard, cmp.Or(logins[login], login), login, p)
 		found[name].logins = [][]string{{login}}
 	}
@@ -112,14 +112,14 @@ func brightspaceSubmissions(_ string, names []string) (map[string]*Submission, e
 	found, isOrdered := map[string]*Submission{}, true
 	for _, name := range names {
 		if m := brightspaceName.FindStringSubmatch(name); m != nil {
-			p := part{name: cmp.Or(m[4], name), attempt: brightspaceTime(submission.Stem(m[3]))}
+			p := Part{Name: cmp.Or(m[4], name), Attempt: brightspaceTime(submission.Stem(m[3]))}
 			found[name] = newSubmission(brightspace, m[2], m[1], p)
-			isOrdered = isOrdered && p.attempt != ""
+			isOrdered = isOrdered && p.Attempt != ""
 		}
 	}
 	if !isOrdered {
 		for _, s := range found {
-			s.parts[0].attempt = ""
+			s.Parts[0].Attempt = ""
 		}
 	}
 	return found, nil
@@ -141,15 +141,15 @@ func brightspaceTime(text string) string {
 	return ""
 }
 
-func newSubmission(platform Platform, name, id string, p part) *Submission {
-	return &Submission{Identity: Identity{Name: cmp.Or(name, id), ID: id, platform: platform}, parts: []part{p}}
+func newSubmission(platform Platform, name, id string, p Part) *Submission {
+	return &Submission{Identity: Identity{Name: cmp.Or(name, id), ID: id, platform: platform}, Parts: []Part{p}}
 }
 
 func canvasSubmissions(_ string, names []string) (map[string]*Submission, error) {
 	found := canvasNamed(slices.DeleteFunc(slices.Clone(names), canvasAnonymous.MatchString))
 	for _, name := range names {
 		if m := canvasAnonymous.FindStringSubmatch(name); m != nil {
-			found[name] = newSubmission(Canvas, m[2], m[3], part{name: m[5] + m[6], fileID: m[4]})
+			found[name] = newSubmission(Canvas, m[2], m[3], Part{Name: m[5] + m[6], FileID: m[4]})
 			found[name].Late, found[name].anonymous = m[1] != "", true
 		}
 	}
@@ -163,13 +163,13 @@ func canvasNamed(names []string) map[string]*Submission {
 	readings := map[string][]*Submission{}
 	var typical []float64
 	for _, name := range names {
-		if readings[name] = canvasParses(name); len(readings[name]) == 1 && readings[name][0].parts[0].fileID != "" {
-			typical = append(typical, magnitude(readings[name][0].parts[0].fileID))
+		if readings[name] = canvasParses(name); len(readings[name]) == 1 && readings[name][0].Parts[0].FileID != "" {
+			typical = append(typical, magnitude(readings[name][0].Parts[0].FileID))
 		}
 	}
 	slices.Sort(typical)
 	distance := func(s *Submission) float64 {
-		file := magnitude(s.parts[0].fileID)
+		file := magnitude(s.Parts[0].FileID)
 		if len(typical) > 0 {
 			return math.Abs(file - typical[len(typical)/2])
 		}
@@ -188,7 +188,7 @@ func canvasNamed(names []string) map[string]*Submission {
 			}
 		}
 		found[name] = best
-		if id := best.parts[0].fileID; id != "" && (submission.IsArchive(name) || filepath.Ext(name) == "") {
+		if id := best.Parts[0].FileID; id != "" && (submission.IsArchive(name) || filepath.Ext(name) == "") {
 			byFile[best.ID+" "+id] = append(byFile[best.ID+" "+id], name)
 		}
 	}
@@ -204,18 +204,18 @@ func canvasNamed(names []string) map[string]*Submission {
 
 // canvasParses returns all ways to parse a name by Canvas's scheme.
 func canvasParses(name string) (all []*Submission) {
-	add := func(person, late, id string, p part) {
+	add := func(person, late, id string, p Part) {
 		all = append(all, newSubmission(Canvas, person, id, p))
 		all[len(all)-1].Late = late != ""
 	}
 	for i := 0; i < len(name); i++ {
 		if m := canvasNumbers.FindStringSubmatch(name[i:]); m != nil {
-			add(name[:i], m[1], m[2], part{name: m[4], fileID: m[3]})
+			add(name[:i], m[1], m[2], Part{Name: m[4], FileID: m[3]})
 			i += len(m[1])
 		}
 	}
 	if m := canvasOnline.FindStringSubmatch(name); m != nil && len(all) == 0 {
-		add(m[1], m[2], m[3], part{name: m[4]})
+		add(m[1], m[2], m[3], Part{Name: m[4]})
 	}
 	return all
 }
@@ -280,7 +280,7 @@ func gradescopeSubmissions(dir string, _ []string) (map[string]*Submission, erro
 		return nil, fmt.Errorf("%s: %w", gradescopeMetadata, err)
 	}
 	for folder, one := range all {
-		s := newSubmission(gradescope, "", folder, part{name: folder})
+		s := newSubmission(gradescope, "", folder, Part{Name: folder})
 		for _, who := range one.Submitters {
 			s.Team = append(s.Team, string(who.Name))
 			s.logins = append(s.logins, []string{string(who.SID), string(who.Email)})
