@@ -175,7 +175,7 @@ func (c *contents) addPart(t *tree, p gradebook.Part, all []gradebook.Part) erro
 			return nil
 		case d.IsDir():
 			return nil
-		case !d.Type().IsRegular():
+		case !isFile(at, d.Type()):
 			c.addLink(t, name)
 			return nil
 		}
@@ -190,6 +190,16 @@ func (c *contents) addPart(t *tree, p gradebook.Part, all []gradebook.Part) erro
 		}
 		return c.addFile(t, name, info.Size(), func() (io.Reader, error) { return f, nil }, 0)
 	})
+}
+
+// isFile reports whether a path of the given type is a file, and not a link or a device. On Windows, both a junction
+// and a file in a cloud drive are irregular, but only the junction has a target.
+func isFile(at string, kind fs.FileMode) bool {
+	if kind != fs.ModeIrregular {
+		return kind.IsRegular()
+	}
+	_, err := os.Readlink(at)
+	return err != nil
 }
 
 func (c *contents) addName(name string) {

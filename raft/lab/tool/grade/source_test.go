@@ -3,6 +3,7 @@ package grade
 import (
 	"cmp"
 	"fmt"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -297,5 +298,16 @@ func TestLastAttemptInBrightspaceCounts(t *testing.T) {
 			isChosen != (want != "no grade") {
 			t.Errorf("%q: %s", dates, got)
 		}
+	}
+}
+
+func TestIrregularFileIsReadUnlessItIsALink(t *testing.T) {
+	file, link := filepath.Join(t.TempDir(), "raft.go"), filepath.Join(t.TempDir(), "junction")
+	must.Succeed(t, os.WriteFile(file, nil, 0o644))
+	if !isFile(file, fs.ModeIrregular) || isFile(file, fs.ModeNamedPipe) {
+		t.Error("a file in a cloud drive is refused, or a pipe is read")
+	}
+	if os.Symlink(file, link) == nil && isFile(link, fs.ModeIrregular) { // Windows may forbid links
+		t.Error("a link is followed")
 	}
 }
