@@ -131,7 +131,7 @@ func (f *gradeFlags) run(ctx context.Context, dir string, stdout, stderr io.Writ
 		Lab: f.lab, Version: version(), Disclosure: f.disclose, Download: f.download,
 	}
 	if f.results != "" {
-		ctx, stop := context.WithDeadline(ctx, began.Add(f.gradingTime()))
+		ctx, stop := context.WithDeadline(ctx, began.Add(gradingTime(f.time)))
 		defer stop()
 		summary, err := grade.GradeOne(ctx, dir, f.results, o)
 		fmt.Fprintln(printable{stdout}, summary) // printed, because Classroom 50's format has no field for the summary
@@ -154,6 +154,7 @@ func (f *gradeFlags) run(ctx context.Context, dir string, stdout, stderr io.Writ
 			fmt.Fprintf(printable{stderr}, "graded %d of %d: %s\n", done, len(c.submissions), m.Name)
 		}
 	}
+	defer c.listKeptTables()
 	if err := c.removeUploads(); err != nil {
 		return err
 	}
@@ -172,40 +173,6 @@ func (f *gradeFlags) run(ctx context.Context, dir string, stdout, stderr io.Writ
 }
 
 var reportPage = func(data any) ([]byte, error) { return www.Site().Standalone("lab/report/", data) }
-
-// gradingTime returns the part of -time after which grading stops, so that the platform still gets the results.
-func (f *gradeFlags) gradingTime() time.Duration { return f.time * 9 / 10 }
-
-func (f *gradeFlags) writeGradescope(program string, points *grade.Points, text []byte, stdout io.Writer) error {
-	autograder := grade.Autograder{
-		Program: program, Points: text, Course: points.Course, Runs: f.count, Limit: f.time,
-		Lab: f.lab, Disclosure: f.disclose, Download: f.download,
-	}
-	if f.lab == localLab {
-		autograder.Lab = ""
-	}
-	if err := autograder.Write(f.gradescope); err != nil {
-		return err
-	}
-	_, cpu := points.Schedule()
-	fmt.Fprintf(stdout, "A slow correct submission takes roughly %s on Gradescope's default half CPU. ", roughly(2*cpu))
-	if 2*cpu > f.gradingTime() {
-		fmt.Fprintf(stdout, "With %s, its score would be provisional: in Gradescope, choose at least 1 CPU and a "+
-			"timeout of 40 min, and pass -time 40m here.\n", roughly(f.time))
-	} else {
-		fmt.Fprintf(stdout, "Set Gradescope's timeout to at least %s; 1 CPU or more adds a margin.\n", roughly(f.time))
-	}
-	if autograder.Lab == "" {
-		fmt.Fprintln(stdout, "The results have no links to the browser lab; -lab names a site that students can reach.")
-	}
-	if now := time.Now(); f.disclose.At(now) != f.disclose.At(now.AddDate(100, 0, 0)) {
-		fmt.Fprintln(stdout, "Gradescope stores the results at submission time. "+
-			"On each date of -disclose, press Regrade All Submissions to show students more.")
-	}
-	fmt.Fprintf(stdout, "Zip the files in %s, not the folder itself, and upload the zip as the autograder.\n",
-		f.gradescope)
-	return nil
-}
 
 // writeExams writes a page with an exam for each student.
 func (f *gradeFlags) writeExams(ctx context.Context, submissions []*grade.Submission, o grade.Options,
@@ -269,7 +236,7 @@ func (f *gradeFlags) readPoints(dir string, stderr io.Writer) (*grade.Points, []
 	}
 	if f.points == "" && errors.Is(err, os.ErrNotExist) && f.tests != nil {
 		fmt.Fprintf(stderr, "there is no %s: each test counts 1 point; -example course writes the file\n", name)
-		text, err = []byte(f.tests.Example()), nil
+		text, err = []byte(f.tests.DefaultPoints()), nil
 	}
 	if f.points == "" && errors.Is(err, os.ErrNotExist) {
 		fmt.Fprintf(stderr, "there is no %s: the 4 parts of 6.5840 count 25 points each; -example writes the file\n", name)

@@ -19,16 +19,28 @@ import (
 // removeUploads deletes the upload files of an earlier run, so that an interrupted run leaves no stale grades that
 // could be uploaded by mistake.
 func (c *gradedClass) removeUploads() error {
-	names := []string{filepath.Join(c.options.Folder, grade.FeedbackFile)}
-	if c.table != "" {
-		names = append(names, c.tableCopy(filepath.Ext(c.table)), c.tableCopy(".csv"))
+	err := os.Remove(filepath.Join(c.options.Folder, grade.FeedbackFile))
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return err
 	}
-	for _, name := range names {
-		if err := os.Remove(name); err != nil && !errors.Is(err, os.ErrNotExist) {
-			return err
-		}
+	if c.table == "" {
+		return nil
 	}
-	return nil
+	tables := grade.Tables(c.dir)
+	return cmp.Or(tables.Remove(c.tableCopy(filepath.Ext(c.table))), tables.Remove(c.tableCopy(".csv")))
+}
+
+// listKeptTables reminds the teacher of the tables that this run or an earlier one has renamed.
+func (c *gradedClass) listKeptTables() {
+	edited, earlier := grade.Tables(c.dir).Kept()
+	if len(edited)+len(earlier) == 0 {
+		return
+	}
+	fmt.Fprintln(c.out)
+	c.list("KEPT under a new name, because somebody has edited them", edited)
+	c.list("KEPT under a new name, because tabraft cannot tell whether it wrote them as they are", earlier)
+	fmt.Fprintln(c.out, "The new tables lack any grades that you typed there. "+
+		"Enter those in your platform or gradebook, and then delete the kept files.")
 }
 
 // finish prints the grades, and writes the files for the platform.
@@ -118,11 +130,11 @@ func (c *gradedClass) writeTable(all []*grade.Scorecard) (*grade.Filled, error) 
 		return nil, err
 	}
 	name := c.tableCopy(filepath.Ext(c.table))
-	if err := os.WriteFile(name, filled.Table, 0o644); err != nil {
+	if err := grade.Tables(c.dir).Write(name, filled.Table); err != nil {
 		return nil, err
 	}
 	if filled.CSV != nil {
-		if err := os.WriteFile(c.tableCopy(".csv"), filled.CSV, 0o644); err != nil {
+		if err := grade.Tables(c.dir).Write(c.tableCopy(".csv"), filled.CSV); err != nil {
 			return nil, err
 		}
 	}

@@ -295,3 +295,16 @@ func TestPlanSuggestsALineThatChoosesForTheClass(t *testing.T) {
 		t.Error(out, errs)
 	}
 }
+
+func TestAutograderUsesTheCPUsThatItsLabNeeds(t *testing.T) {
+	needLinuxProgram(t)
+	for example, cpus := range map[string]string{"6.5840": "1", "kvraft": "1", "kvraft1": "1", "shardkv1": "2"} {
+		dir, to := t.TempDir(), t.TempDir()
+		lab(t, "grade", "-example", example, dir)
+		_, out, errs := lab(t, "grade", "-time", "40m", "-gradescope", to, dir)
+		script, _ := os.ReadFile(filepath.Join(to, "run_autograder"))
+		if !strings.Contains(out, "at least "+cpus+" CPU") || !strings.Contains(string(script), "-parallel "+cpus) {
+			t.Errorf("%s: %s%s\n%s", example, out, errs, script)
+		}
+	}
+}

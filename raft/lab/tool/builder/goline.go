@@ -20,7 +20,7 @@ import (
 // otherwise the language of the lab's own release. Code without a go.mod is usually old, and Go 1.28 rejects some of
 // that, such as string(i) for an int. So it gets no newer language than in the grader.
 func GoLine(ctx context.Context, mod *modfile.File) (string, error) {
-	release, err := labRelease(ctx)
+	release, err := LabRelease(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -34,8 +34,8 @@ func GoLine(ctx context.Context, mod *modfile.File) (string, error) {
 	return strings.TrimPrefix(version.Lang(release), "go"), nil
 }
 
-// labRelease returns the release that the lab's go commands use, such as go1.27.4.
-func labRelease(ctx context.Context) (string, error) {
+// LabRelease returns the release that the lab's go commands use, such as go1.27.4.
+func LabRelease(ctx context.Context) (string, error) {
 	out, err := toolchain.Output(ctx, toolchain.Command(ctx, os.TempDir(), "env", "GOVERSION"))
 	release, _, _ := strings.Cut(strings.TrimSpace(string(out)), " ")
 	return release, err
@@ -50,7 +50,7 @@ func importedGoLine(ctx context.Context, mod *modfile.File) (string, error) {
 	if mod == nil || mod.Go == nil || version.Compare("go"+mod.Go.Version, "go"+libraryGoLine) <= 0 {
 		return libraryGoLine, nil
 	}
-	release, err := labRelease(ctx)
+	release, err := LabRelease(ctx)
 	if err != nil || version.Compare(release, "go"+libraryGoLine) <= 0 {
 		return libraryGoLine, err
 	}

@@ -162,11 +162,12 @@ func (p *Package) StarterDeclares(name string) bool {
 	return false
 }
 
-// Hash returns a hash of all files that are compiled.
+// Hash returns a hash of all files that the build reads: the Go files, those that they embed, go.mod and go.sum.
 func (p *Package) Hash() string {
 	sum := sha256.New()
+	fmt.Fprintf(sum, "%q %q\n", p.mod, p.sum)
 	for f := range p.files {
-		fmt.Fprintf(sum, "%q %q\n", f.path, f.text)
+		fmt.Fprintf(sum, "%q %q %q\n", f.path, f.text, f.embedded)
 	}
 	return hex.EncodeToString(sum.Sum(nil)[:12])
 }

@@ -71,7 +71,9 @@ func (j *job) runOnOwnRaft(ctx context.Context) error {
 			again, original[t.ID] = append(again, &Test{ID: t.ID, findings: t.findings, sample: t.sample}), t
 		}
 	}
-	return j.runOnOtherRaft(ctx, again, j.Points.needsRun, func(own *Test) {
+	thorough := *j.Points
+	thorough.Sample = 0 // a flaky service would often pass a small sample, and get no grade
+	return j.runOnOtherRaft(ctx, again, thorough.needsRun, func(own *Test) {
 		t := original[own.ID]
 		switch {
 		case own.Runs == 0: // nothing is known about the student's Raft

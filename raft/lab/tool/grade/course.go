@@ -107,10 +107,12 @@ func (c *Course) sources() (map[string]string, error) {
 	return files, err
 }
 
-// Example returns a points.txt in which each test has one point.
+// DefaultPoints returns a points.txt with the default settings, in which each test has one point.
+func (c *Course) DefaultPoints() string { return "Test" + strings.Join(c.Tests(), " 1\nTest") + " 1\n" }
+
+// Example returns DefaultPoints with the settings of the other examples.
 func (c *Course) Example() string {
-	lines := "\nTest" + strings.Join(c.Tests(), " 1\nTest") + " 1\n"
-	return fmt.Sprintf(exampleHeader, "the tests in "+filepath.Base(c.Dir)) + lines
+	return exampleSettings("the tests in "+filepath.Base(c.Dir), c.kind) + "\n" + c.DefaultPoints()
 }
 
 // find looks up a test by name, also accepting the name that it had in another year.
@@ -145,14 +147,14 @@ func (c *Course) withSubmission(s *staged) (*checkout.Package, error) {
 	return p, nil
 }
 
-// keyOf returns a hash of the files that are compiled for a submission, or "" without a course.
-func (c *Course) keyOf(s *staged) string {
+// hashWith returns a hash of the files that are compiled for a submission, or "" without a course.
+func (c *Course) hashWith(s *staged) string {
 	if c == nil {
 		return ""
 	}
 	p, err := c.withSubmission(s)
 	if err != nil {
-		return " " + c.Hash()
+		return c.Hash()
 	}
-	return " " + p.Hash()
+	return p.Hash()
 }

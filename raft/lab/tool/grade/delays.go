@@ -31,7 +31,8 @@ type Repetition struct {
 // repeatWithoutDelays finds the tests that fail only on seeds with delays. The counted runs cannot show that, because
 // the first two seeds have delays, and two failures end a test.
 func (j *job) repeatWithoutDelays(ctx context.Context, program string) error {
-	w := &worker{grading: j.grading, program: program, timeouts: new(timeouts)}
+	w := j.newWorker(program)
+	w.timeouts = new(timeouts)
 	defer w.stopHost()
 	for _, t := range j.card.Tests {
 		if t.Failure == nil || !suite.HasDelays(t.Failure.Seed) || t.isUntested() || t.WithoutDelays != nil {

@@ -11,9 +11,10 @@
 //	source.go       decides what is graded: choose.go picks a Raft, and choices.go reads the teacher's picks;
 //	                missing.go and forms.go explain a submission without one, and unused.go lists the other files
 //	staged.go       copies that Raft
-//	points.go       points.txt: what each test is worth
+//	points.go       points.txt: what each test is worth; examples.go has the files of -example
 //	course.go       the teacher's own tests; clean.go checks that they come without a solution
 //	grade.go        grades all submissions in parallel; job.go grades one, and scorecard.go holds its results
+//	saved.go        decides which results a later grading reuses
 //	build.go        compiles a submission; unbuilt.go says why that failed, and leftout.go notices omitted files
 //	zero.go         decides between 0 points and an empty grade
 //	blame.go        repeats a service's failures on another Raft
@@ -23,6 +24,7 @@
 //	worker.go       drives a sandbox process and enforces time limits
 //	host.go         the sandbox process; disk.go is its file system
 //	write.go        writes the results; disclosure.go limits what students see
+//	tables.go       keeps the tables that a teacher has edited
 //
 // gradescope.go, results.go and classroom50.go implement autograders, exam.go exams, and copies.go and similar.go
 // the checks for copied code.
@@ -38,6 +40,7 @@ import (
 	"time"
 
 	"tabraft/raft/lab/harness/disclosure"
+	"tabraft/raft/lab/tool/builder"
 )
 
 const (
@@ -85,6 +88,7 @@ func Grade(ctx context.Context, submissions []*Submission, o Options) ([]*Scorec
 		return nil, err
 	}
 	defer os.RemoveAll(g.temp)
+	g.goRelease, _ = builder.LabRelease(ctx) // without Go, the first build says what to install
 	g.total = len(submissions) * len(o.Points.ByTest)
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
@@ -122,7 +126,8 @@ func Grade(ctx context.Context, submissions []*Submission, o Options) ([]*Scorec
 // A grading is the state shared by all jobs of one call to Grade.
 type grading struct {
 	Options
-	temp string
+	temp      string
+	goRelease string // that compiles the submissions
 	// slots is a semaphore of size Parallel. Each submission that is being graded holds a slot. Once allStarted is
 	// closed, a submission may also take free slots to run its tests in parallel.
 	slots      chan struct{}

@@ -2,6 +2,7 @@ package grade
 
 import (
 	"path/filepath"
+	"slices"
 
 	"tabraft/raft/lab/tool/internal/gradebook"
 )
@@ -31,7 +32,9 @@ var (
 // Find returns the submissions in a folder. It skips the results, and the paths in own, which are the teacher's files.
 func Find(dir string, own ...string) (*gradebook.Download, error) {
 	results := []string{filepath.Join(dir, OutFolder), filepath.Join(dir, TableFile)}
-	return gradebook.Find(dir, append(results, own...), append([]string{StudentsFolder, solutionFolder}, outFiles...))
+	edited, earlier := Tables(dir).Kept()
+	reserved := append([]string{StudentsFolder, solutionFolder}, outFiles...)
+	return gradebook.Find(dir, slices.Concat(own, results, edited, earlier), reserved)
 }
 
 // FillTable writes each student's grade into a column. The points are scaled to the column's maximum grade.

@@ -15,9 +15,9 @@ import (
 	"tabraft/raft/lab/tool/toolchain/gorelease"
 )
 
-// gradescope.go: Gradescope runs the teacher's autograder in a container per submission, with half a CPU, 768 MB and
-// 10 to 40 minutes. After a timeout the student gets no points and no output, so GradeOne (results.go) rewrites the
-// results after each test and stops in time.
+// gradescope.go: Gradescope runs the teacher's autograder in a container per submission, by default with half a CPU,
+// 768 MB and 10 minutes. After a timeout the student gets no points and no output, so GradeOne (results.go) rewrites
+// the results after each test and stops in time.
 
 // GradescopeTime is Gradescope's default timeout for a submission.
 const GradescopeTime = 10 * time.Minute
@@ -40,7 +40,7 @@ echo {test} 0 > /tmp/points.txt
 const runScript = `#!/usr/bin/env bash
 export PATH=/usr/local/go/bin:$PATH HOME=/root
 date +%s >"$(go env GOCACHE)/trim.txt"
-exec /autograder/source/tabraft lab grade -parallel 1 -time {time} {flags}{course}\
+exec /autograder/source/tabraft lab grade -parallel {parallel} -time {time} {flags}{course}\
   -points /autograder/source/points.txt -results /autograder/results/results.json /autograder/submission
 `
 
@@ -55,7 +55,8 @@ type Autograder struct {
 	// Runs, if not 0, overrides the number of runs in Points. Limit is the time for one submission.
 	Runs  int
 	Limit time.Duration
-	// Lab, Disclosure and Download are as in Options.
+	// Parallel, Lab, Disclosure and Download are as in Options.
+	Parallel   int
 	Lab        string
 	Disclosure disclosure.Plan
 	Download   bool
@@ -80,7 +81,7 @@ func (a *Autograder) scripts() map[string]string {
 		test = "Test" + c.Tests()[0]
 	}
 	fill := strings.NewReplacer(
-		"{go}", gorelease.NewestPorted(), "{time}", a.Limit.String(),
+		"{go}", gorelease.NewestPorted(), "{time}", a.Limit.String(), "{parallel}", fmt.Sprint(max(1, a.Parallel)),
 		"{flags}", flags, "{course}", course, "{skeleton}", skeleton, "{test}", test)
 	return map[string]string{"setup.sh": fill.Replace(setupScript), "run_autograder": fill.Replace(runScript)}
 }

@@ -25,6 +25,8 @@ type job struct {
 	timeouts timeouts
 	built    bool
 	buildErr error
+	// interrupted has the IDs of the tests for which Test.Interrupted is to be set.
+	interrupted sync.Map
 }
 
 // gradeSubmission grades one submission and saves its scorecard.
@@ -43,7 +45,7 @@ func (g *grading) gradeSubmission(ctx context.Context, h *Submission) (m *Scorec
 		return nil, err
 	}
 	if j.source != nil {
-		m.Key = j.source.key + g.Points.Course.keyOf(j.source) + g.Points.key() + " " + g.Version
+		m.Key = g.keyOf(j.source)
 		if g.Points.Course == nil && g.Lab != "" { // the browser lab cannot run a course's tests
 			m.Link = g.link(j.source)
 		}
@@ -53,7 +55,7 @@ func (g *grading) gradeSubmission(ctx context.Context, h *Submission) (m *Scorec
 	}
 	g.Points.decide(m)
 	g.reportProgress(h.Name, len(g.Points.ByTest)-j.counted)
-	return m, save(j.file, m)
+	return m, j.save()
 }
 
 // test builds the submission and runs its tests until no test needs another run.
@@ -98,6 +100,7 @@ func (j *job) test(ctx context.Context) error {
 	if err := j.repeatWithoutDelays(ctx, w.program); err != nil {
 		return err
 	}
+	j.markInterrupted()
 	group.tests, m.Lines = m.Tests, j.source.lines(m.Tests)
 	return nil
 }
@@ -134,7 +137,7 @@ func (j *job) buildOnce(ctx context.Context, w *worker) error {
 func (j *job) record(t, updated *Test) error {
 	*t = *updated
 	j.Points.score(j.card)
-	err := save(j.file, j.card)
+	err := j.save()
 	if err == nil {
 		err = j.notify()
 	}
@@ -153,7 +156,7 @@ func (j *job) notify() error {
 }
 
 func (j *job) newWorker(program string) *worker {
-	return &worker{grading: j.grading, program: program, timeouts: &j.timeouts}
+	return &worker{grading: j.grading, program: program, timeouts: &j.timeouts, interrupted: &j.interrupted}
 }
 
 // runTests runs copies of the tests on the given worker, and on additional workers if there are spare slots. It calls

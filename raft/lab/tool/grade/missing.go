@@ -39,7 +39,7 @@ func (ch *chooser) explainMissing() Selection {
 		s.Problem, s.proof = submission.ErrNoRaft.Error(), noCode
 	case ch.hasFolderOfService():
 		s.Problem = fmt.Sprintf("it has a folder %s, but tabraft does not recognize the service in it", ch.service)
-		s.Remedy = "read the submission, run go test in that folder, and enter the grade yourself"
+		s.Remedy = "read the submission, run go test in that folder, and " + enterGrade
 	default:
 		s.Problem, s.proof = fmt.Sprintf("there is no package like the course's %s", ch.service), noCode
 	}

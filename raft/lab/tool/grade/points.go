@@ -36,6 +36,8 @@ type Points struct {
 	// Adaptive makes Runs an upper bound: a test stops early if all its runs pass, or its points are settled. See
 	// runs.go.
 	Adaptive bool
+	// Sample is the number in "runs auto 4", after which a test stops if all its runs pass. It is 0 for the default.
+	Sample int
 	// Reliable is the fraction of runs that must pass for a test to count. If it is 0, points are proportional to
 	// the passed runs.
 	Reliable float64
@@ -47,112 +49,6 @@ type Points struct {
 	Races RaceSetting
 	// ByTest has the points of each test, by ID. Other tests do not run.
 	ByTest map[string]float64
-}
-
-// exampleHeader begins each example file.
-const exampleHeader = `# Points for %s. Edit as needed.
-
-runs auto      # run each test 8 or 12 times, and up to 20 after a failure; or a fixed number, such as 20
-reliable 95%%   # a test counts if at least 95%% of its runs pass; 0%% gives proportional credit
-findings shown # findings beyond the course's tests cost no points; count makes them fail the run
-
-# Runs that model a busy computer expose more bugs, but can cost points for code that passes go test.
-# delays count
-`
-
-// exampleService follows exampleHeader in the examples for services.
-const exampleService = `
-service %s
-year %d      # the year of your course's files, which decides the tests and their names
-raft %s    # theirs: run the service on the submitted Raft; ours: on tabraft's correct one
-`
-
-const exampleParts = `
-# A part's points are divided equally among its tests. A test can also have its own line:
-# %s 5
-`
-
-// examples has the example files, by the name of the course or of the service's folder. They use the course's own
-// points where it publishes them.
-var examples = []struct {
-	name, of string
-	service  course.Kind
-	year     course.Year
-	raft     string
-	lines    string
-}{
-	{name: "6.5840", of: "the Raft lab of MIT 6.5840 (6.824)", lines: fmt.Sprintf(exampleParts, "TestBackup3B") +
-		"3A 25\n3B 25\n3C 25\n3D 25\n"},
-	{name: "COS-418", of: "assignments 3 and 4 of Princeton COS-418", lines: `
-# Assignment 3. Delete the assignment that you are not grading
-TestInitialElection 50
-TestReElection 50
-
-# Assignment 4
-TestBasicAgree 6
-TestFailAgree 6
-TestFailNoAgree 6
-TestConcurrentStarts 6
-TestRejoin 6
-TestBackup 7
-TestCount 7
-TestPersist1 7
-TestPersist2 7
-TestPersist3 7
-TestFigure8 7
-TestUnreliableAgree 7
-TestFigure8Unreliable 7
-TestReliableChurn 7
-TestUnreliableChurn 7
-`},
-	{name: "raftkv", of: "assignment 5 of Princeton COS-418", service: course.KVRaft, year: course.COS418, raft: "ours",
-		lines: `
-TestBasic 8
-TestConcurrent 8
-TestUnreliable 8
-TestUnreliableOneKey 8
-TestOnePartition 8
-TestManyPartitionsOneClient 8
-TestManyPartitionsManyClients 8
-TestPersistOneClient 8
-TestPersistConcurrent 9
-TestPersistConcurrentUnreliable 9
-TestPersistPartition 9
-TestPersistPartitionUnreliable 9
-`},
-	{name: "kvsrv1", of: "the key/value server and its locks, since 2025", service: course.KVSrv1,
-		year: course.Newest(true), raft: "theirs",
-		lines: fmt.Sprintf(exampleParts, "TestUnreliableNet") + "2A 50   # the server\n2B 50   # the locks\n"},
-	{name: "kvraft1", of: "the key/value lab since 2025", service: course.KVRaft1,
-		year: course.Newest(true), raft: "theirs", lines: fmt.Sprintf(exampleParts, "TestSpeed4B") + "4A 30\n4B 40\n4C 30\n"},
-	{name: "shardkv1", of: "the sharded lab since 2025", service: course.Shards,
-		year: course.Newest(true), raft: "theirs",
-		lines: fmt.Sprintf(exampleParts, "TestDeleteBasic5A") + "5A 50\n5B 20\n5C 30\n"},
-	{name: "kvsrv", of: "the key/value server of 2024", service: course.KVSrv,
-		year: course.Newest(false), raft: "theirs", lines: fmt.Sprintf(exampleParts, "TestUnreliable2") + "2A 100\n"},
-	{name: "kvraft", of: "the key/value lab up to 2024", service: course.KVRaft,
-		year: course.Newest(false), raft: "theirs", lines: fmt.Sprintf(exampleParts, "TestSpeed4A") + "4A 50\n4B 50\n"},
-	{name: "shardkv", of: "the sharded lab up to 2024, with the course's points", service: course.ShardKV,
-		year: 2023, raft: "theirs", lines: fmt.Sprintf(exampleParts, "TestConcurrent3") +
-			"4A 30   # the configurations\n4B 60   # the groups\n# 4C 10 # the challenges\n"},
-}
-
-// Example returns an example points.txt for a course (6.5840, 6.824 or COS-418) or for a service, which is named by its
-// folder.
-func Example(of string) (string, error) {
-	plain := strings.NewReplacer("-", "", " ", "", "6.824", "6.5840")
-	var names []string
-	for _, e := range examples {
-		if strings.EqualFold(plain.Replace(of), plain.Replace(e.name)) {
-			text := fmt.Sprintf(exampleHeader, e.of)
-			if e.service != "" {
-				text += fmt.Sprintf(exampleService, e.service, int(e.year), e.raft)
-			}
-			return text + e.lines, nil
-		}
-		names = append(names, e.name)
-	}
-	return "", fmt.Errorf("there is no example for %q, only for %s", of, strings.Join(names, ", "))
 }
 
 // ParsePoints reads points.txt. If c is not nil, the test names refer to that course's tests. Errors name the line.
@@ -174,6 +70,8 @@ func ParsePoints(c *Course, file []byte) (*Points, error) {
 			}
 			key := strings.ToLower(l.Name)
 			switch {
+			case key == "runs" && l.Value != "":
+				err = p.parseRuns(l.Value)
 			case l.Value == "" || strings.Contains(l.Value, " "):
 				err = errors.New("expected a name and a number, such as 3A 25; comments begin with #")
 			case settings:
@@ -224,7 +122,7 @@ func isSetting(name string) bool {
 	return slices.Contains(settings, strings.ToLower(name))
 }
 
-// parseSetting applies a line of points.txt that holds a setting, such as "runs 20".
+// parseSetting applies a line of points.txt that holds a setting, such as "year 2023".
 func (p *Points) parseSetting(name, value string) error {
 	value = strings.ToLower(value)
 	switch name {
@@ -258,14 +156,6 @@ func (p *Points) parseSetting(name, value string) error {
 		if p.Races = RaceSetting(value); p.Races != RacesShown && p.Races != RacesCount {
 			return errors.New("races must be shown or count; without the line, nothing is checked")
 		}
-	case "runs":
-		if p.Adaptive = value == "auto"; p.Adaptive {
-			break
-		}
-		p.Runs, _ = strconv.Atoi(wholeNumber.ReplaceAllString(value, "$1"))
-		if p.Runs < 1 || p.Runs > MaxRuns {
-			return fmt.Errorf("runs must be auto or a whole number from 1 to %d", MaxRuns)
-		}
 	case "reliable":
 		x, percent, err := parseNumber(value)
 		if err != nil {
@@ -277,6 +167,30 @@ func (p *Points) parseSetting(name, value string) error {
 		p.Reliable = x
 		if x > 1 {
 			return errors.New("reliable must be at most 100%")
+		}
+	}
+	return nil
+}
+
+// autoSample matches the value of "runs auto 4", which a table may have in two cells.
+var autoSample = regexp.MustCompile(`(?i)^auto[ ,;|"]+(\d\S*)$`)
+
+// parseRuns applies the value of the setting "runs".
+func (p *Points) parseRuns(value string) error {
+	count := func(text string) int {
+		n, _ := strconv.Atoi(wholeNumber.ReplaceAllString(text, "$1"))
+		return n
+	}
+	switch m := autoSample.FindStringSubmatch(value); {
+	case m != nil:
+		p.Sample = count(m[1])
+		if p.Sample < 1 || p.Sample > p.Runs {
+			return fmt.Errorf("the number after auto must be a whole number from 1 to %d", p.Runs)
+		}
+	case !strings.EqualFold(value, "auto"):
+		p.Adaptive, p.Runs = false, count(value)
+		if p.Runs < 1 || p.Runs > MaxRuns {
+			return fmt.Errorf("runs must be auto, auto and a number, or a whole number from 1 to %d", MaxRuns)
 		}
 	}
 	return nil
@@ -306,21 +220,6 @@ func (p *Points) Cases() (cases []suite.Case) {
 		cases = append(cases, kvsuite.Cases(kind, cmp.Or(p.Year, p.newest()))...)
 	}
 	return cases
-}
-
-// key encodes the settings that affect test results, so that saved results are discarded when those settings change.
-func (p *Points) key() (key string) {
-	key = fmt.Sprint(" ", p.seed(0))
-	if p.Service != "" {
-		key += fmt.Sprintf(" %s %d %v", p.Service, p.Year, p.UseTextbook)
-	}
-	if p.Adaptive {
-		key += " auto"
-	}
-	if p.Findings {
-		key += " findings"
-	}
-	return key
 }
 
 // newest returns the newest year whose lab has the service.

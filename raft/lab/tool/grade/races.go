@@ -82,7 +82,7 @@ func (j *job) checkRaces(ctx context.Context) error {
 		}
 		t.RaceCheck = raceCheckOf(r, err).under(j.Points.Races)
 		j.Points.score(j.card)
-		if err := errors.Join(save(j.file, j.card), j.notify()); err != nil {
+		if err := errors.Join(j.save(), j.notify()); err != nil {
 			return err
 		}
 	}

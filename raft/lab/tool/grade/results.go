@@ -73,10 +73,13 @@ func (p *Points) unfinished(m *Scorecard) string {
 		return "This score is provisional. Every test has run, but grading ran out of time or memory before all " +
 			"repetitions were done, and those could still find a failure."
 	}
+	advice := "Ask your teacher to grade the submission with more time."
+	if slices.ContainsFunc(m.Tests, func(t *Test) bool { return t.Failure != nil }) {
+		advice = "A test that fails is repeated, which takes time. So fix the first one and submit again, or ask your " +
+			"teacher to grade the submission with more time."
+	}
 	return fmt.Sprintf("This score is incomplete. Grading ran out of time or memory before these tests were decided, "+
-		"which are worth %v points: %s.\nFix the first test that failed, remove debug output, and submit again. "+
-		"If that does not help, ask your teacher to grade the submission with more time.",
-		round(points), strings.Join(names, ", "))
+		"which are worth %v points: %s.\n%s", round(points), strings.Join(names, ", "), advice)
 }
 
 // summary returns the text that a student sees above the results of the tests.

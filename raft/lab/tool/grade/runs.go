@@ -1,6 +1,7 @@
 package grade
 
 import (
+	"cmp"
 	"slices"
 
 	"tabraft/raft/lab/suite"
@@ -19,7 +20,8 @@ const (
 	faultSample, faultFreeSample = 12, 8
 )
 
-// sample returns how often a test runs if all its runs pass.
+// sample returns how many passed runs in a row count as evidence that a test passes. Points.Sample replaces it for the
+// points, but not for statements about a test that has failed.
 func (p *Points) sample(c suite.Case) int {
 	switch {
 	case !p.Adaptive:
@@ -38,7 +40,8 @@ func (p *Points) needsRun(t *Test) bool {
 	case !p.Adaptive: // a run that hangs is too slow to repeat when it cannot change the points
 		return !t.Hung || !p.settled(t)
 	}
-	return !p.settled(t) && (t.Runs < t.sample || t.Passed < t.Runs || t.NearDeadline || t.Beyond != nil)
+	isSuspect := t.Passed < t.Runs || t.NearDeadline || t.Beyond != nil
+	return !p.settled(t) && (t.Runs < cmp.Or(p.Sample, t.sample) || isSuspect)
 }
 
 // settled reports whether a test gets the same points however its remaining runs end.

@@ -1,6 +1,7 @@
 package grade
 
 import (
+	"fmt"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -64,6 +65,11 @@ func TestRunsContinueUntilPointsAreSettled(t *testing.T) {
 		{"", "f............XX", 15, 0},
 		{"", "L", 20, 1},
 		{"reliable 0%", "L.XXXX", 20, 0.75},
+		{"runs auto", "....XX", 6, 0},
+		{"runs auto 4", "....XX", 4, 1},
+		{"runs,auto,4", "...X", 20, 1},
+		{"Runs\tAuto\t4", "...X.......X", 12, 0},
+		{"runs auto 4", "f............XX", 15, 0},
 		{"runs 20", "XXX", 20, 0},
 		{"runs 20", "LL", 2, 0},
 	} {
@@ -167,5 +173,31 @@ func TestMissingSystemCallIsNoFailure(t *testing.T) {
 	test.add(builder.CrashResult("InitialElection2A", 1, "2000/01/01 pipe: Not implemented on wasip1", ""))
 	if test.Failure != nil || !strings.Contains(test.Untested, "pipe") {
 		t.Errorf("%+v", test)
+	}
+}
+
+func TestOnlyTheExamplesOfServicesBeginWithFourRuns(t *testing.T) {
+	for _, e := range examples {
+		text, err := Example(e.name)
+		must.Succeed(t, err)
+		p := parsePoints(t, nil, text)
+		groups, _ := p.Schedule()
+		price := fmt.Sprintf("in %.0f%% of cases instead of %.0f%%", 100-100*p.Detection(12, 0.2), 100-100*p.Detection(4, 0.2))
+		if hasFour := len(groups) == 1 && groups[0].Runs == 4 && strings.Contains(text, price); hasFour != (e.service != "") {
+			t.Errorf("%s: %+v; the price is %q", e.name, groups, price)
+		}
+	}
+	for _, line := range []string{"runs auto 0", "runs auto 21", "runs auto 4.5", "runs auto four", "runs 4 auto"} {
+		if _, err := ParsePoints(nil, []byte(line+"\nFigure8 1")); err == nil {
+			t.Errorf("%q is accepted", line)
+		}
+	}
+}
+
+func TestStudentWithoutAFailureIsNotBlamedForTheLackOfTime(t *testing.T) {
+	p := parsePoints(t, nil, "Figure8 1")
+	_, advice, _ := strings.Cut(p.unfinished(&Scorecard{Tests: p.tests(nil)}), "\n")
+	if advice != "Ask your teacher to grade the submission with more time." {
+		t.Error(advice)
 	}
 }

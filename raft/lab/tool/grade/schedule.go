@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/suite"
 )
 
@@ -36,10 +37,15 @@ func (p *Points) Schedule() (groups []Group, cpu time.Duration) {
 // buildTime is the typical CPU time for compiling a submission to WebAssembly, and from there to native code.
 const buildTime = 20 * time.Second
 
-// slowRun returns the mean CPU time of a test's runs. For a Raft, it allows for the slowest of eight public Rafts.
+// slowRun returns the mean CPU time of a test's runs. It allows for the slowest of the public solutions that were
+// measured, on 2 GHz cores.
 func (p *Points) slowRun(t *Test) time.Duration {
 	_, unknown := suite.Find(t.ID)
 	switch {
+	case p.Service == course.Shards, p.Service == course.ShardKV:
+		return 22 * time.Second
+	case p.Service == course.KVRaft, p.Service == course.KVRaft1:
+		return 8 * time.Second
 	case p.Service != "":
 		return 2 * time.Second
 	case strings.Contains(t.ID, "Churn"), strings.Contains(t.ID, "Figure8Unreliable"):

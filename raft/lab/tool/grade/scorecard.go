@@ -2,9 +2,7 @@ package grade
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
-	"os"
 	"regexp"
 	"strings"
 
@@ -27,7 +25,7 @@ type Scorecard struct {
 	Lines map[string]string `json:"lines,omitempty"`
 	// RaceNote says what the check for data races has found, if points.txt asks for it.
 	RaceNote string `json:"races,omitempty"`
-	// Key identifies the source, the settings and the tabraft version. Saved results are reused while it is unchanged.
+	// Key is a hash of all that decides the results: see saved.go.
 	Key string `json:"key,omitempty"`
 	// Link opens the submission in the browser lab.
 	Link string `json:"link,omitempty"`
@@ -55,6 +53,8 @@ type Test struct {
 	RaceCheck *RaceCheck `json:"raceCheck,omitempty"`
 	// Untested is set if the lab or the sandbox could not run the test, and gives the reason.
 	Untested string `json:"untested,omitempty"`
+	// Interrupted is set if a sandbox was killed or ran out of time during the test, which may not happen again.
+	Interrupted bool `json:"interrupted,omitempty"`
 	// NearDeadline is set if a run nearly timed out, and Hung if one looped or worked without end. See runs.go.
 	NearDeadline bool `json:"close,omitempty"`
 	Hung         bool `json:"hung,omitempty"`
@@ -109,16 +109,6 @@ func (p *Points) tests(known []*Test) (all []*Test) {
 		all = append(all, &t)
 	}
 	return all
-}
-
-// savedTests returns the results that an earlier call saved in file, if they have the same key.
-func savedTests(file, key string) []*Test {
-	var old Scorecard
-	text, err := os.ReadFile(file)
-	if err != nil || json.Unmarshal(text, &old) != nil || old.Key != key {
-		return nil
-	}
-	return old.Tests
 }
 
 // unsupported matches the standard library's errors for features that WASI lacks, such as os/exec.
@@ -176,20 +166,4 @@ func (p *Points) textbookScore(m *Scorecard) (points float64) {
 		points += p.earned(t, max(t.Passed, t.TextbookPassed))
 	}
 	return round(points)
-}
-
-func save(file string, m *Scorecard) error {
-	text, err := json.MarshalIndent(m, "", " ")
-	if err != nil {
-		return err
-	}
-	return writeAtomically(file, text)
-}
-
-// writeAtomically replaces a file so that a reader sees either the old or the new content.
-func writeAtomically(file string, text []byte) error {
-	if err := os.WriteFile(file+".new", text, 0o644); err != nil {
-		return err
-	}
-	return os.Rename(file+".new", file)
 }

@@ -113,7 +113,7 @@ var (
 	systemOnly = regexp.MustCompile(`undefined: (syscall|unix|windows)\.|build constraints exclude all Go files`)
 )
 
-const testWithNewerGo = "run go test with that version, and enter the grade yourself"
+const testWithNewerGo = "run go test with that version, and " + enterGrade
 
 // adviseOn sets the remedy for compiler errors that other tests would not avoid, and returns their cause, or "".
 func (s *Selection) adviseOn(errors string) (cause string) {
@@ -165,7 +165,7 @@ func (j *job) explainMisfit(ctx context.Context, errors string) (cause string) {
 		}
 		return "it has no error of its own, but does not compile with the course's files:"
 	case j.Points.UseTextbook && j.source.Raft == "":
-		m.Remedy = "read the submission, which may rely on more than tabraft's Raft offers, and enter the grade yourself"
+		m.Remedy = "read the submission, which may rely on more than tabraft's Raft offers, and " + enterGrade
 		return "it has no error of its own, but does not compile on tabraft's Raft:"
 	case j.Points.UseTextbook && j.build(ctx, j.source, filepath.Join(j.dir, otherRaftProgram), false) == nil:
 		m.Remedy = `grade it with "raft theirs" in points.txt`

@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -30,6 +31,8 @@ type worker struct {
 	program  string
 	timeouts *timeouts // shared by the workers of a submission
 	host     *host     // nil if the next run needs a new process
+	// interrupted, if not nil, collects the tests with a run that the computer may have ended: see job.interrupted.
+	interrupted *sync.Map
 }
 
 // timeouts counts the runs of a submission that were killed, for each of the two time limits. The first few kills
@@ -109,6 +112,9 @@ func (w *worker) locate(ctx context.Context, r builder.Result) {
 // run executes one test run. After an error, the sandbox process has exited.
 func (w *worker) run(ctx context.Context, o runner.Request) (r builder.Result, err error) {
 	answer, err := w.request(ctx, o)
+	if noResult := (*noResultError)(nil); errors.As(err, &noResult) && !noResult.hung && w.interrupted != nil {
+		w.interrupted.Store(o.Test, true)
+	}
 	if err != nil {
 		return r, err
 	}

@@ -7,7 +7,9 @@ import (
 	"encoding/xml"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -25,9 +27,9 @@ const (
 )
 
 // outFiles are the files in OutFolder.
-var outFiles = []string{"index.html", "junit.xml", "marks.json", ExamFile, FeedbackFile}
+var outFiles = []string{"index.html", "junit.xml", "marks.json", ExamFile, FeedbackFile, writtenFile}
 
-// tableStart is the beginning of TableFile. A file that begins this way was written by tabraft and may be replaced.
+// tableStart is the beginning of TableFile. Before the first grading, any other file of that name is the teacher's.
 const tableStart = "name,points,of,"
 
 // byteOrderMark makes Excel read a CSV file as UTF-8.
@@ -38,7 +40,8 @@ const byteOrderMark = "\ufeff"
 func CheckOutputs(dir string, inputs ...string) error {
 	table, folder := filepath.Join(dir, TableFile), filepath.Join(dir, OutFolder)
 	old, err := ReadFile(table, MaxTable)
-	if err == nil && len(old) > 0 && !strings.HasPrefix(strings.TrimPrefix(string(old), byteOrderMark), tableStart) {
+	isForeign := len(old) > 0 && !strings.HasPrefix(strings.TrimPrefix(string(old), byteOrderMark), tableStart)
+	if err == nil && isForeign && !gradebook.IsFolder(folder) {
 		return fmt.Errorf("%s would be replaced, but tabraft did not write it: move or rename it", table)
 	}
 	if entries, _ := os.ReadDir(folder); slices.ContainsFunc(entries, func(e os.DirEntry) bool {
@@ -67,10 +70,21 @@ func SameFile(a, b string) bool {
 
 // Table returns the grades as a CSV file: a row for each student, and a column for each test.
 func Table(all []*Scorecard) ([]byte, error) {
+	overview := Report{People: all}
+	for _, m := range all {
+		overview.Rows = append(overview.Rows, m.row())
+	}
+	return overview.table()
+}
+
+func (m *Scorecard) row() Row { return Row{m.Remark(), m.findingsSummary()} }
+
+// table returns an overview as a CSV file.
+func (r *Report) table() ([]byte, error) {
 	out := bytes.NewBufferString(byteOrderMark)
 	w := csv.NewWriter(out)
 	var tests []string
-	for _, m := range all {
+	for _, m := range r.People {
 		if len(m.Tests) > len(tests) {
 			tests = nil
 			for _, t := range m.Tests {
@@ -79,7 +93,7 @@ func Table(all []*Scorecard) ([]byte, error) {
 		}
 	}
 	w.Write(slices.Concat([]string{"name", "points", "of"}, tests, []string{"note", "id", "beyond the course"}))
-	for _, m := range all {
+	for k, m := range r.People {
 		row := []string{escapeFormula(m.Name), gradebook.FormatNumber(m.Points), gradebook.FormatNumber(m.MaxPoints)}
 		if m.Remedy != "" {
 			row[1] = ""
@@ -94,7 +108,7 @@ func Table(all []*Scorecard) ([]byte, error) {
 				row = append(row, gradebook.FormatNumber(m.Tests[i].Points))
 			}
 		}
-		w.Write(append(row, escapeFormula(m.Remark()), escapeFormula(m.ID), escapeFormula(m.findingsSummary())))
+		w.Write(append(row, escapeFormula(r.Rows[k].Remark), escapeFormula(m.ID), escapeFormula(r.Rows[k].Beyond)))
 	}
 	w.Flush()
 	return out.Bytes(), w.Error()
@@ -308,7 +322,10 @@ func Write(dir string, submissions []*Submission, all []*Scorecard, o Options, p
 	}
 	table, err := Table(all)
 	if err == nil {
-		err = os.WriteFile(filepath.Join(dir, TableFile), table, 0o644)
+		err = Tables(dir).Write(filepath.Join(dir, TableFile), table)
+	}
+	if err == nil {
+		err = removeStalePages(o.Folder, submissions)
 	}
 	if err != nil {
 		return err
@@ -345,7 +362,7 @@ func Write(dir string, submissions []*Submission, all []*Scorecard, o Options, p
 			brief.Tests = append(brief.Tests, &short)
 		}
 		overviewReport.People = append(overviewReport.People, &brief)
-		overviewReport.Rows = append(overviewReport.Rows, Row{m.Remark(), m.findingsSummary()})
+		overviewReport.Rows = append(overviewReport.Rows, m.row())
 		overviewReport.Pages = append(overviewReport.Pages, folder+"/index.html")
 	}
 	overview, err := page(overviewReport)
@@ -353,6 +370,40 @@ func Write(dir string, submissions []*Submission, all []*Scorecard, o Options, p
 	text, err3 := json.MarshalIndent(overviewReport, "", " ")
 	return errors.Join(write("index.html", overview, err), write("junit.xml", junit, err2), write("marks.json", text,
 		err3))
+}
+
+// removeStalePages deletes the pages in StudentsFolder, and the results of submissions that are gone. It leaves all
+// files that tabraft has not written.
+func removeStalePages(out string, submissions []*Submission) (err error) {
+	remove := func(folder string, names ...string) {
+		for _, name := range names {
+			if failed := os.Remove(filepath.Join(folder, name)); !errors.Is(failed, fs.ErrNotExist) {
+				err = errors.Join(err, failed)
+			}
+		}
+		_ = os.Remove(folder) // fails if it has other files
+	}
+	pages, _ := fs.Glob(os.DirFS(out), StudentsFolder+"/*/index.html")
+	for _, page := range pages {
+		remove(filepath.Join(out, path.Dir(page)), "index.html")
+	}
+	remove(filepath.Join(out, StudentsFolder))
+
+	var current []fs.FileInfo // some systems ignore the case of names, or normalize their accents
+	for _, h := range submissions {
+		if info, err := os.Stat(filepath.Join(out, gradebook.FolderOf(h))); err == nil {
+			current = append(current, info)
+		}
+	}
+	results, _ := fs.Glob(os.DirFS(out), "*/results.json")
+	for _, result := range results {
+		folder := filepath.Join(out, path.Dir(result))
+		info, _ := os.Stat(folder)
+		if !slices.ContainsFunc(current, func(other fs.FileInfo) bool { return os.SameFile(info, other) }) {
+			remove(folder, "index.html", "marks.json", "results.json")
+		}
+	}
+	return err
 }
 
 // replayLink returns the URL that reproduces a test's failure in the browser lab.

@@ -37,12 +37,15 @@ func (p *Points) decide(m *Scorecard) {
 	}
 }
 
+// enterGrade ends the remedies that leave a grade to the teacher. Each grading writes tabraft's own tables anew.
+const enterGrade = "enter the grade yourself in your platform or gradebook, not in " + TableFile
+
 // defaultRemedy tells the teacher how to grade code that the tests do not fit.
 func (p *Points) defaultRemedy() string {
 	if p.Course == nil {
 		return "grade it with -course, which runs your own tests on it"
 	}
-	return "read the submission, which may rely on its own version of one of your files, and enter the grade yourself"
+	return "read the submission, which may rely on its own version of one of your files, and " + enterGrade
 }
 
 func (t *Test) isUntested() bool { return t.Untested != "" }
@@ -62,9 +65,11 @@ func (p *Points) explainUntested(m *Scorecard) {
 		m.Problem = cmp.Or(m.Problem, fmt.Sprintf("%s could not be tested: %s", t.Name, t.Untested))
 		names, open = append(names, t.Name), open+p.ByTest[t.ID]
 	}
-	m.Remedy = fmt.Sprintf("read the submission, run %s with go test, and enter the grade yourself: "+
+	m.Remedy = fmt.Sprintf("read the submission, run %s with go test, and "+enterGrade+": "+
 		"%v points if that passes, and at least %v", strings.Join(names, ", "), round(earned+open), round(earned))
 	switch {
+	case slices.ContainsFunc(m.Tests, func(t *Test) bool { return t.isUntested() && t.Interrupted }):
+		m.Remedy = "grade again, which repeats these tests, with a smaller -parallel if memory is low; or " + m.Remedy
 	case slices.ContainsFunc(m.Tests, (*Test).isUnfit):
 		m.Remedy = p.defaultRemedy()
 	case slices.ContainsFunc(m.Tests, func(t *Test) bool { return t.Untested == needsOwnRaft }):

@@ -1,0 +1,127 @@
+package grade
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+)
+
+// tables.go: teachers type into the tables that a grading has written. So a table is replaced or deleted only if
+// tabraft has written exactly that content. Any other one is renamed.
+
+// writtenFile, in OutFolder, has the hash of each table as tabraft has last written it.
+const writtenFile = "tables.json"
+
+// Tables writes the tables of the folder of submissions that it names: TableFile, and the gradebooks in OutFolder.
+type Tables string
+
+func (dir Tables) path(names ...string) string {
+	return filepath.Join(string(dir), filepath.Join(names...))
+}
+
+// Write writes a table, and first renames an earlier one that may have been edited.
+func (dir Tables) Write(file string, content []byte) error {
+	if old, err := ReadFile(file, MaxTable); err != nil || !bytes.Equal(old, content) {
+		if err := dir.Remove(file); err != nil {
+			return err
+		}
+	}
+	written := dir.written()
+	written[dir.nameOf(file)] = hashOf(content)
+	text, _ := json.Marshal(written) // never fails for strings
+	if err := os.MkdirAll(dir.path(OutFolder), 0o755); err != nil {
+		return err
+	}
+	if err := writeAtomically(dir.path(OutFolder, writtenFile), text); err != nil {
+		return err
+	}
+	return writeAtomically(file, content)
+}
+
+// Remove deletes a table, or renames it if it may have been edited.
+func (dir Tables) Remove(file string) error {
+	content, err := ReadFile(file, MaxTable)
+	hash := dir.written()[dir.nameOf(file)]
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil:
+		return err
+	case hashOf(content) == hash || dir.matchesOverview(content):
+		err = os.Remove(file)
+	case hash == "":
+		err = os.Rename(file, unusedName(file, "earlier"))
+	default:
+		err = os.Rename(file, unusedName(file, "edited"))
+	}
+	if err != nil {
+		return fmt.Errorf("%w; if a spreadsheet has the file open, close it and run the same command again", err)
+	}
+	return nil
+}
+
+// nameOf returns the key of a table in writtenFile, which stays valid if the folder is moved.
+func (dir Tables) nameOf(file string) string {
+	if file == dir.path(TableFile) {
+		return TableFile
+	}
+	return OutFolder + "/" + filepath.Base(file)
+}
+
+// written returns the content of writtenFile. If that cannot be read, the result is empty, and all tables are kept.
+func (dir Tables) written() map[string]string {
+	var hashes map[string]string
+	text, _ := ReadFile(dir.path(OutFolder, writtenFile), MaxSettings)
+	if json.Unmarshal(text, &hashes) != nil || hashes == nil {
+		return map[string]string{}
+	}
+	return hashes
+}
+
+// matchesOverview reports whether a table is the TableFile of the saved overview. Older versions have no writtenFile.
+func (dir Tables) matchesOverview(content []byte) bool {
+	var overview Report
+	text, _ := ReadFile(dir.path(OutFolder, "marks.json"), MaxTable)
+	if json.Unmarshal(text, &overview) != nil || len(overview.Rows) != len(overview.People) {
+		return false
+	}
+	table, err := overview.table()
+	return err == nil && bytes.Equal(table, content)
+}
+
+// unusedName returns a name such as marks-edited-1.csv.
+func unusedName(file, label string) string {
+	extension := filepath.Ext(file)
+	for n := 1; ; n++ {
+		name := fmt.Sprintf("%s-%s-%d%s", strings.TrimSuffix(file, extension), label, n, extension)
+		if _, err := os.Lstat(name); err != nil {
+			return name
+		}
+	}
+}
+
+var keptName = regexp.MustCompile(`^(.*)-(edited|earlier)-\d+(\.\w+)?$`)
+
+// Kept returns the renamed tables that still exist: those that were edited, and those of which tabraft had no record.
+func (dir Tables) Kept() (edited, earlier []string) {
+	for _, folder := range []string{".", OutFolder} {
+		entries, _ := os.ReadDir(dir.path(folder))
+		for _, e := range entries {
+			switch m := keptName.FindStringSubmatch(e.Name()); {
+			case m == nil || e.IsDir():
+			case folder == "." && m[1]+m[3] != TableFile: // a student's file
+			case m[2] == "edited":
+				edited = append(edited, dir.path(folder, e.Name()))
+			default:
+				earlier = append(earlier, dir.path(folder, e.Name()))
+			}
+		}
+	}
+	return edited, earlier
+}

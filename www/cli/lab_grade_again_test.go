@@ -1,0 +1,104 @@
+package cli
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
+)
+
+// These tests grade a folder again after the teacher has changed it. Their submissions have no code, so nothing is built.
+
+func gradeAgain(t *testing.T, dir string, flags ...string) string {
+	t.Helper()
+	status, out, errs := lab(t, append([]string{"grade", dir}, flags...)...)
+	if status != exitOK {
+		t.Fatalf("status %d\n%s%s", status, out, errs)
+	}
+	return out
+}
+
+// filesWith returns the files below a folder that contain a text.
+func filesWith(t *testing.T, dir, text string) (found []string) {
+	must.Succeed(t, filepath.WalkDir(dir, func(name string, _ fs.DirEntry, err error) error {
+		if content, _ := os.ReadFile(name); strings.Contains(string(content), text) {
+			found = append(found, name)
+		}
+		return err
+	}))
+	return found
+}
+
+func TestNothingTypedIntoATableIsLost(t *testing.T) {
+	random, dir := tier.Rand(t), classFolder(t, map[string]string{"table.csv": worksheet})
+	flags := []string{"-overwrite", "-table", filepath.Join(dir, "table.csv")}
+	gradeAgain(t, dir, flags...)
+	var typed []string
+	for round := range 30 {
+		for _, name := range []string{"marks.csv", "marks/table.csv"} {
+			if random.IntN(3) > 0 {
+				continue
+			}
+			old, err := os.ReadFile(filepath.Join(dir, name))
+			must.Succeed(t, err)
+			typed = append(typed, fmt.Sprintf("typed %d.", len(typed)))
+			separator := []string{",", ";"}[random.IntN(2)] // as Excel saves it in some countries
+			edited := strings.ReplaceAll(string(old), ",", separator) + typed[len(typed)-1]
+			must.Succeed(t, toolchain.WriteFiles(dir, map[string]string{name: edited}))
+		}
+		switch random.IntN(4) {
+		case 0:
+			must.Succeed(t, toolchain.WriteFiles(dir, map[string]string{fmt.Sprint("Late ", round, "/notes.pdf"): ""}))
+		case 1:
+			must.Succeed(t, os.Remove(filepath.Join(dir, "marks", "tables.json"))) // as after an older version
+		}
+		out := gradeAgain(t, dir, flags...)
+		for _, text := range typed {
+			if kept := filesWith(t, dir, text); len(kept) != 1 || strings.Count(out, kept[0]) != 1 {
+				t.Fatalf("round %d: %q is in %q\n%s", round, text, kept, out)
+			}
+		}
+		if strings.Contains(out, "belong to nobody") {
+			t.Fatal(out)
+		}
+	}
+}
+
+func TestUneditedTablesAreReplacedSilently(t *testing.T) {
+	for _, isOfOlderVersion := range []bool{false, true} {
+		dir := classFolder(t, map[string]string{"table.csv": worksheet})
+		flags := []string{"-overwrite", "-table", filepath.Join(dir, "table.csv")}
+		gradeAgain(t, dir, flags...)
+		if isOfOlderVersion {
+			must.Succeed(t, os.Remove(filepath.Join(dir, "marks", "tables.json")))
+		}
+		must.Succeed(t, toolchain.WriteFiles(dir, map[string]string{"Late/notes.pdf": ""}))
+		// Nothing says what an older version has written into the gradebook's copy.
+		out := gradeAgain(t, dir, flags...)
+		if strings.Contains(out, "-edited-") || strings.Contains(out, "marks-earlier") ||
+			strings.Contains(out, "table-earlier-1.csv") != isOfOlderVersion {
+			t.Errorf("of an older version: %v\n%s", isOfOlderVersion, out)
+		}
+	}
+}
+
+func TestNoPageOfAnEarlierGradingStays(t *testing.T) {
+	dir := classFolder(t, map[string]string{"Gone Student/notes.pdf": ""})
+	gradeAgain(t, dir, "-disclose", "result")
+	must.Succeed(t, os.RemoveAll(filepath.Join(dir, "Gone Student")))
+	must.Succeed(t, toolchain.WriteFiles(dir, map[string]string{"marks/Gone Student/note.txt": "the teacher's note"}))
+	gradeAgain(t, dir, "-disclose", "result")
+	if stale := filesWith(t, dir, "Gone Student"); len(stale) > 0 || len(filesWith(t, dir, "teacher's note")) != 1 {
+		t.Errorf("the teacher's note is lost, or these files have stayed: %q", stale)
+	}
+	gradeAgain(t, dir)
+	if _, err := os.Stat(filepath.Join(dir, "marks", "for-students")); err == nil {
+		t.Error("the pages of -disclose have stayed")
+	}
+}
