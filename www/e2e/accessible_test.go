@@ -192,7 +192,7 @@ func useClass(t *testing.T, b *browser, site string) {
 	wantSpoken(t, student, "minutes are left")
 	student.click(".choices button")
 	pressInClass(t, teacher, "5 more minutes")
-	waitTrue(t, student, "more time", spreadTimeout, `parseInt(document.querySelector(".clock").textContent) > 10`)
+	waitTrue(t, student, "more time", spreadTimeout, `/1[1-5]:/.test(document.querySelector(".clock").textContent)`)
 	wantAccessible(t, student, "a quiz")
 	wantAccessible(t, teacher, "the board")
 	projector := b.openChecked(site + "class/projector/")

@@ -149,7 +149,7 @@ func TestQuizThatIsHandedInWithoutTheTeacherOutlastsTheNextStudent(t *testing.T)
 	ana.click(".choices button")
 	ana.click(".steps li:last-child button")
 	ana.clickText(".actions button", "Hand in")
-	waitText(t, ana, ".handed-in", "keep this page open", spreadTimeout)
+	waitText(t, ana, ".unsent", "keep this page open", spreadTimeout)
 	ana.close()
 
 	next := computer.open(link)

@@ -83,8 +83,11 @@ func TestClassRunsTwoQuizzes(t *testing.T) {
 	waitText(t, student, ".class-ask", "I do not know", spreadTimeout)
 	student.click(".class-ask button.quiet")
 	waitText(t, teacher, ".answers", "I do not know", spreadTimeout)
-	waitText(t, projector, "main", "I do not know", spreadTimeout)
+	if shown := waitText(t, projector, "main", "1 of 1 answered", spreadTimeout); contains(shown, "I do not know") {
+		t.Errorf("the projector shows votes before the answer: %q", shown)
+	}
 	pressInClass(t, teacher, "Show the answer")
+	waitText(t, projector, "main", "I do not know", spreadTimeout)
 	waitText(t, student, ".class-ask", "Close", spreadTimeout)
 	pressInClass(t, teacher, "Start a 10-minute quiz")
 	waitText(t, projector, "main", "0 of 1 submitted", spreadTimeout)

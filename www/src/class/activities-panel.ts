@@ -8,17 +8,20 @@ import { findActivity, headingOf, type Activity, type Course } from "./course";
 
 export class ActivitiesPanel {
   #activities: Activities;
-  #title = h("strong");
+  #title = h("strong", { tabindex: -1 });
   #bar = h("progress", { "aria-label": "Progress of the class" });
   #score = h("p", { class: "summary" });
   #poll = button("", () => void this.#activities.advancePoll());
   #pause = button("Pause", () => this.#activities.togglePause(), {
     title: "Covers every student's screen until you resume",
   });
-  #startQuiz = button("Start a 10-minute quiz", () => this.#activities.toggleQuiz(), {
+  #startQuiz = button("Start a 10-minute quiz", () => this.#activities.startQuiz(), {
     title: "Questions about a run of Raft, using the student's own code if there is any",
   });
-  #endQuiz = button("End the quiz", () => this.#activities.toggleQuiz(), { hidden: true });
+  #endQuiz = button("End the quiz", () => this.#activities.endQuiz(), {
+    hidden: true,
+    title: "Collects the papers, and shows the solutions",
+  });
   #extendQuiz = button("5 more minutes", () => this.#activities.extendQuiz(), { hidden: true });
   #formCluster: HTMLButtonElement;
   #menu = h("select", { id: "next-activity" });
@@ -61,8 +64,13 @@ export class ActivitiesPanel {
       this.#isChosen = true;
       this.draw();
     });
-    this.#send.addEventListener("click", ({ detail: clicks }) => {
-      if (clicks > 1) return; // the second half of a double click would send the class one activity further
+    // A click changes what these buttons do, or where they are, so the second half of a double click would do more.
+    const ignoreRepeat = (event: MouseEvent) => {
+      if (event.detail > 1 && event.target !== this.#extendQuiz) event.stopPropagation();
+    };
+    this.element.addEventListener("click", ignoreRepeat, { capture: true });
+    this.#endQuiz.addEventListener("click", () => this.#title.focus()); // the button disappears
+    this.#send.addEventListener("click", () => {
       this.#isChosen = false;
       activities.sendTo(this.#menu.value);
       this.draw();
@@ -70,14 +78,14 @@ export class ActivitiesPanel {
   }
 
   draw(): void {
-    const { room, paused, question, timeLeft } = this.#activities;
-    const isQuiz = timeLeft > 0;
+    const { room, paused, question, isQuizLive: isQuiz } = this.#activities;
     const isAsking = room.broadcastValue("ask") !== "";
     this.#drawNow();
     this.#drawNext(isQuiz);
     this.#startQuiz.hidden = this.#formCluster.hidden = isQuiz;
     this.#startQuiz.closest("details")!.hidden = isQuiz;
     this.#endQuiz.hidden = this.#extendQuiz.hidden = !isQuiz;
+    this.#pause.hidden = isQuiz && !paused;
     say(this.#pause, paused ? "Resume" : "Pause");
     say(this.#poll, isAsking ? "Show the answer" : question ? "Close the poll" : "Start a poll");
     this.#poll.hidden = !question && this.#activities.pollLesson === 0;

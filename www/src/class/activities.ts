@@ -3,13 +3,15 @@
 
 import { inDisplayOrder } from "../ui/choices";
 import { Emitter } from "../ui/emitter";
-import { readTest, type ClassTest } from "../lab/exam/paper";
+import { hasEnded, isLive, orderOf, quizAftermath, readTest, timeLeft, type ClassTest } from "../lab/exam/quiz";
 import type { Stage } from "../learn/stage";
 import type { Timeline } from "../pictures/timeline";
 import { readPlan, type Plan } from "../ui/disclosure";
 import {
   countVotes,
   projectorMistakes,
+  projectorPoll,
+  projectorTotals,
   mistakes,
   type Poll,
   type Mistake,
@@ -19,6 +21,7 @@ import {
 } from "./board";
 import type { Classroom } from "./classroom";
 import { findActivity, headingOf, type Activity, type Course } from "./course";
+import { maxQuizzes } from "./facts";
 import { destinationOf, inClassCluster } from "./member";
 import { readQuestion, unknownGuess, unknownText, type Question } from "./question";
 import { formatCode } from "./crypto";
@@ -48,6 +51,8 @@ export class Activities {
 
   /** Sends all students to a destination: see "go" in member.ts. An open poll would cover it, so the poll ends. */
   sendTo(destination: string): void {
+    this.room.refresh();
+    if (this.timeLeft === 0) this.endQuiz(); // its students may still wait for the solutions
     for (const key of ["ask", "answer"]) if (this.room.broadcastValue(key)) this.room.broadcast(key, "");
     this.room.broadcast("go", destination);
     this.#uncover();
@@ -70,7 +75,7 @@ export class Activities {
 
   /** The activity to which the class was sent, or else the one that most students are in. */
   get current(): Activity | undefined {
-    if (this.#isCluster || this.timeLeft > 0) return undefined;
+    if (this.#isCluster || this.isAtQuiz) return undefined;
     return findActivity(this.course, this.#destination) ?? commonActivity(this.room.people, this.course);
   }
 
@@ -85,7 +90,7 @@ export class Activities {
     const { people } = this.room;
     const { current } = this;
     if (current) return { title: headingOf(current), totals: totals(people, this.course, current) };
-    if (this.timeLeft > 0) return { title: "Quiz", totals: [] };
+    if (this.isAtQuiz) return { title: this.#quizTitle, totals: [] };
     if (!this.#isCluster) return { title: "", totals: [] };
     const here = people.filter((one) => one.here);
     const done = here.filter(({ activity }) => activity === inClassCluster).length;
@@ -102,8 +107,9 @@ export class Activities {
     return this.room.broadcastValue("pause") === "on";
   }
 
+  /** Pauses or resumes the class. A quiz cannot be paused, because its clock would run on. */
   togglePause(): void {
-    this.room.broadcast("pause", this.paused ? "" : "on");
+    this.room.broadcast("pause", this.paused || this.isQuizLive ? "" : "on");
   }
 
   /** The disclosure plan, which says how much of a failed test the lab shows to students. */
@@ -122,25 +128,59 @@ export class Activities {
 
   /** The time left in the quiz, in milliseconds. */
   get timeLeft(): number {
-    return Math.max(0, (this.quiz?.ends ?? 0) - Date.now());
+    return timeLeft(this.quiz, Date.now());
   }
 
-  /** Starts a quiz, or ends the running one. */
-  toggleQuiz(): void {
-    const { quiz: test } = this,
-      now = Date.now();
-    if (test && this.timeLeft > 0) this.room.broadcast("exam", JSON.stringify({ ...test, ends: now }));
-    else {
-      this.room.broadcast("exam", JSON.stringify({ at: now, ends: now + quizDuration }));
-      this.sendTo("exam");
+  /** True from the start of a quiz until the teacher ends it. */
+  get isQuizLive(): boolean {
+    return isLive(this.quiz, Date.now());
+  }
+
+  /** True during a quiz and the discussion of its results, until the class moves on. */
+  get isAtQuiz(): boolean {
+    if (this.isQuizLive) return true;
+    const isRecent = Math.abs(Date.now() - (this.quiz?.ends ?? 0)) < quizAftermath;
+    if (!isRecent || this.room.broadcastValue("go") !== "exam") return false;
+    // Students also move on without being sent. The quiz's page reports no activity.
+    const here = this.room.people.filter((one) => one.here);
+    return 2 * here.filter(({ activity }) => activity !== "").length <= here.length;
+  }
+
+  get #quizTitle(): string {
+    if (this.timeLeft > 0) return "Quiz";
+    return this.isQuizLive ? "Quiz: the time is up" : "The quiz has ended";
+  }
+
+  /** Starts a quiz, unless one is live. */
+  startQuiz(): void {
+    this.room.refresh();
+    if (this.isQuizLive) return;
+    if (this.room.quizzes.length >= maxQuizzes) {
+      this.outcome.emit(`A class holds ${maxQuizzes} quizzes. For more, choose Class and Start a new class.`);
+      return;
     }
+    const at = Date.now();
+    this.#setQuiz({ at, ends: at + quizDuration, ended: false, order: Math.max(at, orderOf(this.quiz) + 1) });
+    this.sendTo("exam");
   }
 
-  /** Gives the running quiz more time. An ended quiz stays over, because its solutions have been shown. */
-  extendQuiz(): void {
+  /** Ends the quiz, which collects the papers and shows the solutions. */
+  endQuiz(): void {
+    this.room.refresh();
     const { quiz } = this;
-    if (!quiz || this.timeLeft === 0) return;
-    this.room.broadcast("exam", JSON.stringify({ ...quiz, ends: quiz.ends + quizExtension }));
+    if (!quiz || hasEnded(quiz, Date.now())) return;
+    this.#setQuiz({ ...quiz, ends: Math.min(quiz.ends, Date.now()), ended: true });
+  }
+
+  /** Gives the quiz more time, also after 0:00. An ended quiz stays over, because its solutions have been shown. */
+  extendQuiz(): void {
+    this.room.refresh();
+    const { quiz } = this;
+    if (quiz && this.isQuizLive) this.#setQuiz({ ...quiz, ends: Math.max(quiz.ends, Date.now()) + quizExtension });
+  }
+
+  #setQuiz(quiz: ClassTest): void {
+    this.room.broadcast("exam", JSON.stringify(quiz));
   }
 
   /**
@@ -204,7 +244,9 @@ export class Activities {
     const { room, question, quiz: test } = this,
       { people } = room;
     const writing = people.filter((one) => one.here || one.results[String(test?.at)]);
-    const done = writing.filter((one) => one.results[String(test?.at)]?.done).length;
+    const results = writing.flatMap((one) => one.results[String(test?.at)] ?? []);
+    const done = results.filter((result) => result.done).length;
+    const review = this.isAtQuiz && !this.isQuizLive ? projectorTotals(results) : [];
     return {
       code: formatCode(room.code),
       address,
@@ -213,8 +255,9 @@ export class Activities {
       paused: this.paused,
       ...this.now,
       mistakes: projectorMistakes(this.mistakes),
-      ...(question && { question }),
-      ...(test && this.timeLeft > 0 && { test: { ends: test.ends, done, of: writing.length } }),
+      ...(question && { question: projectorPoll(question) }),
+      ...(review.length > 0 && { review }),
+      ...(test && this.isQuizLive && { test: { ends: test.ends, done, of: writing.length } }),
     };
   }
 }

@@ -57,6 +57,9 @@ function classOf(students: Record<string, Record<string, string>>) {
     get said() {
       return roster.said;
     },
+    code: "",
+    quizzes: [],
+    refresh: () => undefined,
     broadcastValue: (key: string) => getValue(roster.said, key),
     broadcast: (key: string, what: string) => roster.broadcast(key, what, clock.now),
   };
@@ -258,10 +261,13 @@ test("a poll advances from the question to the answer, and ends when the class m
   };
   await activities.advancePoll();
   assert.deepEqual(activities.question, asked);
+  const projected = () => activities.projectorState("", "").question;
+  assert.deepEqual(projected(), { ...asked, choices: asked.choices.map(({ text }) => ({ text, people: 0 })) });
   clock.now++;
   report("Ann", { place: "lesson 105" }); // the poll still belongs to lesson 2
   await activities.advancePoll();
   assert.deepEqual(activities.question, { ...asked, about: "", right: 0, why: "It has the votes." });
+  assert.deepEqual(projected(), activities.question);
   await activities.advancePoll();
   assert.equal(activities.question, undefined);
   await activities.advancePoll();
@@ -284,20 +290,8 @@ test("the note about the lab counts the laptops that have it, and names the stud
 const newActivities: Record<string, (activities: Activities) => unknown> = {
   send: (activities) => activities.sendTo("gap 1"),
   poll: (activities) => activities.advancePoll(),
-  quiz: (activities) => activities.toggleQuiz(),
+  quiz: (activities) => activities.startQuiz(),
 };
-
-test("more time extends the running quiz, but does not reopen an ended one", () => {
-  const { activities } = classOf({ Ann: { place: "lesson 2" } });
-  activities.toggleQuiz();
-  const { at, ends } = activities.quiz!;
-  activities.extendQuiz();
-  activities.extendQuiz();
-  assert.deepEqual(activities.quiz, { at, ends: ends + 10 * 60_000 });
-  activities.toggleQuiz();
-  activities.extendQuiz();
-  assert.equal(activities.timeLeft, 0);
-});
 
 test("a poll, a quiz or sending the class ends a pause", async () => {
   for (const [name, start] of Object.entries(newActivities)) {

@@ -1,14 +1,16 @@
 // Derives the students' rows from the roster, and from them the poll's votes, the common mistakes and the export.
 
-import type { Result } from "../lab/exam/paper";
 import { count, formatList } from "../ui/labels";
 import type { Failure } from "../ui/progress";
 import { isInLab } from "./course";
-import { merge, getValue, type Facts } from "./facts";
+import { merge, getValue, timeOf, type Facts } from "./facts";
+import { labeler, nameOf } from "./labels";
 import { destinationOf } from "./member";
-import { isRude, generatedName, normalizeName } from "./names";
-import { rowOf, sessionGap, type StoredClass } from "./roster";
-import { resultsOf, quizTime } from "./results";
+import { normalizeName } from "./names";
+import { unknownText } from "./question";
+import { sessionGap } from "./roster";
+import { countCorrect, resultsOf, quizTime, type CountedResult, type Result } from "./results";
+import { rowOf, type ClassState } from "./stored-class";
 
 /** A student's row on the board. */
 export interface Student {
@@ -41,52 +43,61 @@ export interface Student {
   /** Whether the browser has preloaded the lab. */
   lab: boolean;
   /** The student's results, by quiz. */
-  results: Record<string, Result>;
+  results: Record<string, CountedResult>;
+  /** The rows that the teacher has merged into this one. */
+  merged: { id: string; name: string }[];
 }
 
 /** A student who is disconnected for less than this many milliseconds is assumed to be loading a page. */
 const reloadGrace = 20_000;
 /** The projector shows a mistake only if at least this many students have made it, so that nobody can be identified. */
 const minAnonymousGroup = 2;
+/** The maximum number of kinds of questions on the projector. */
+const maxProjectedKinds = 10;
 /** The maximum length of a Failure's title. */
 const maxTitleLength = 80;
 /** The maximum number of names in a sentence. */
 const maxListedNames = 8;
+
+const collator = new Intl.Collator(undefined, { numeric: true });
 
 /**
  * Returns the board's rows, sorted by name. `present` holds the ids of the students who have a page open. `opened` is
  * when the teacher's page connected. Students whom it had lost get reloadGrace from then on to reconnect.
  */
 export function studentsOf(
-  { people, said }: Pick<StoredClass, "people" | "said">,
+  { people, said }: ClassState,
   present: ReadonlySet<string>,
   now: number,
   opened = 0,
 ): Student[] {
   const rows = new Map<string, string[]>();
-  for (const id of Object.keys(people)) {
+  for (const id of Object.keys(people).sort()) {
     const row = rowOf(people, id);
     rows.set(row, [...(rows.get(row) ?? []), id]);
   }
+  const label = labeler(people);
   const all = [...rows].flatMap(([row, ids]) => {
     const facts = ids.map((id) => people[id]!).reduce(merge);
     if (getValue(facts, ".out") === "yes") return [];
     const connected = ids.filter((id) => present.has(id));
     const canCode = (connected.length > 0 ? connected : ids).some((id) => canWriteCode(people[id]!));
-    return [{ student: studentRow(row, facts, connected.length > 0, now, opened), canCode }];
+    const name = label(nameOf(row, facts), ids);
+    const merged = ids.filter((id) => id !== row).map((id) => ({ id, name: label(nameOf(id, people[id]!), [id]) }));
+    return [{ student: { ...studentRow(row, facts, connected.length > 0, now, opened), name, merged }, canCode }];
   });
   const destination = destinationOf(said, now);
   const isClassInLab = destination ? isInLab(destination) : isMostlyInLab(all.map(({ student }) => student));
   // Nobody can make progress during a pause, and a phone may have waited for the latest command.
-  const resumed = getValue(said, "pause") === "on" ? now : (said["pause"]?.[0] ?? 0);
-  const sent = said["go"]?.[0] ?? 0;
+  const resumed = getValue(said, "pause") === "on" ? now : timeOf(said["pause"], now);
+  const sent = timeOf(said["go"], now);
   const students = all.map(({ student, canCode }) => ({
     ...student,
     laptop: student.laptop && canCode,
     lacksLaptop: !canCode && (isClassInLab || isInLab(student.activity)),
     lastProgress: Math.max(student.lastProgress, resumed, canCode ? 0 : sent),
   }));
-  return numberDuplicates(students.sort((a, b) => a.name.localeCompare(b.name) || (a.id < b.id ? -1 : 1)));
+  return students.sort((a, b) => collator.compare(a.name, b.name));
 }
 
 /** A tablet is no laptop, but its owner can choose to open the lab. Pages of earlier versions never say "phone". */
@@ -111,7 +122,7 @@ function studentRow(
   present: boolean,
   now: number,
   opened: number,
-): Omit<Student, "lacksLaptop"> {
+): Omit<Student, "name" | "merged" | "lacksLaptop"> {
   const of = (kind: string) =>
     Object.keys(facts)
       .filter((key) => key.startsWith(`${kind} `) && getValue(facts, key) === "done")
@@ -122,16 +133,14 @@ function studentRow(
       .sort((a, b) => a - b);
   const moves = Object.entries(facts)
     .filter(([key]) => /^(?:place|\.came|(?:lesson|gap|test|part) .*)$/.test(key))
-    .map(([, [at]]) => at);
-  const newest = Math.max(...Object.values(facts).map(([at]) => at));
-  const seen = present ? now : (facts[".seen"]?.[0] ?? newest);
+    .map(([, fact]) => timeOf(fact, now));
+  const newest = Math.max(...Object.values(facts).map((fact) => timeOf(fact, now)));
+  const seen = present ? now : timeOf(facts[".seen"], now) || newest;
   const graceBegan = getValue(facts, ".seen") === "gone" ? seen : Math.max(seen, opened);
   const mayReconnect = now - newest <= sessionGap && now - graceBegan < reloadGrace;
-  const name = normalizeName(getValue(facts, "name"));
   const broken = of("broken").sort();
   return {
     id,
-    name: name === "" || isRude(name) ? generatedName(id) : name,
     number: normalizeName(getValue(facts, "number")),
     here: present || mayReconnect,
     lastSeen: seen,
@@ -171,18 +180,8 @@ function readFailure(facts: Facts, broken: readonly string[]): Failure | undefin
   }
 }
 
-/** Appends numbers to duplicate names. */
-function numberDuplicates(people: Student[]): Student[] {
-  const seen = new Map<string, number>();
-  return people.map((one) => {
-    const number = (seen.get(one.name) ?? 0) + 1;
-    seen.set(one.name, number);
-    return number === 1 ? one : { ...one, name: `${one.name} ${number}` };
-  });
-}
-
 /** Returns a student's name as the board shows it, or "". */
-export function nameOnBoard(kept: Pick<StoredClass, "people" | "said">, id: string): string {
+export function nameOnBoard(kept: ClassState, id: string): string {
   const row = rowOf(kept.people, id);
   return studentsOf(kept, new Set(), 0).find((one) => one.id === row)?.name ?? "";
 }
@@ -257,6 +256,8 @@ export interface ProjectorState {
   question?: Poll;
   /** Set during a quiz: its end time, the number of students who have submitted, and the number who take part. */
   test?: { ends: number; done: number; of: number };
+  /** Set after a quiz: how many students have answered each kind of question correctly. */
+  review?: StepTotal[];
 }
 
 /** A poll with its votes so far. `right`, the index of the correct choice, is set once the answer is revealed. */
@@ -276,9 +277,27 @@ export function countVotes(people: readonly Student[], lesson: number, choices: 
   return Array.from({ length: choices }, (_, choice) => people.filter((one) => one.guesses[lesson] === choice).length);
 }
 
-/** Returns the number of correct answers. */
-export function countCorrect({ right }: Result): number {
-  return Object.values(right).filter((is) => is).length;
+/** Returns the totals of a quiz for each kind of question, out of the papers that have this kind. */
+export function quizTotals(results: readonly Result[]): StepTotal[] {
+  const kinds = new Set(results.flatMap(({ right }) => Object.keys(right)));
+  return [...kinds].map((kind) => {
+    const asked = results.filter(({ right }) => Object.hasOwn(right, kind));
+    return { text: kind, done: asked.filter(({ right }) => right[kind]).length, of: asked.length };
+  });
+}
+
+/** Returns the totals of a quiz that the projector may show. The total of a single paper would be somebody's mark. */
+export function projectorTotals(results: readonly Result[]): StepTotal[] {
+  return quizTotals(results)
+    .filter(({ of }) => of >= minAnonymousGroup)
+    .slice(0, maxProjectedKinds);
+}
+
+/** Returns a poll for the projector. It has no votes before the answer, because students would follow the majority. */
+export function projectorPoll(poll: Poll): Poll {
+  if (poll.right !== undefined) return poll;
+  const choices = poll.choices.filter(({ text }) => text !== unknownText).map(({ text }) => ({ text, people: 0 }));
+  return { ...poll, choices };
 }
 
 /** Returns the class's progress as CSV, with two columns per quiz. Texts are escaped so that a spreadsheet does not

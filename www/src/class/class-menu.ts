@@ -37,9 +37,10 @@ export function classMenu(
       report("Saved. The file opens this class on any computer. It contains the private key, so do not share it.");
     }),
     button("Open a file", () => pick.click()),
-    button("Export progress as CSV", () =>
-      download(`${fileName()}.csv`, `\ufeff${progressCsv(room.people, room.quizzes)}`, "text/csv"),
-    ),
+    button("Export progress as CSV", () => {
+      room.refresh();
+      download(`${fileName()}.csv`, `\ufeff${progressCsv(room.people, room.quizzes)}`, "text/csv");
+    }),
     button("Start a new class", () => switchClass(room)),
     ...storedClasses()
       .filter(({ code }) => code !== room.code)

@@ -8,7 +8,8 @@ import { codeOfClass, newClass, readClass, writeClass } from "./storage";
 import { Member, newMembership, studentKeys, type MembershipStorage } from "./member";
 import { isRude, generatedName, normalizeName } from "./names";
 import { readQuestion } from "./question";
-import { maxStudents, Roster, rowOf } from "./roster";
+import { Roster } from "./roster";
+import { maxStudents, rowOf } from "./stored-class";
 import { quizzesOf } from "./results";
 import { codeOf, formatCode, idOf, keysOf, Cipher, readCode, readKey, splitSender, withSender } from "./crypto";
 
@@ -56,15 +57,15 @@ test("untrusted facts are validated and limited", () => {
   const given = {
     name: [5, "Ann"],
     "lesson 1": [5, 7],
-    "lesson 2": [99, "done"],
+    "lesson 2": [9e15, "done"],
     "lesson 3": [1.5, "done"],
     "gap 1": "done",
     ".out": [1, ""],
     __proto__x: [1, ""],
     place: [1, "x".repeat(9999)],
   };
-  assert.deepEqual(readFacts(given, studentKeys, 50), { name: [5, "Ann"] });
-  for (const invalid of [null, 7, "x", [[1, 2]]]) assert.deepEqual(readFacts(invalid, studentKeys, 50), {});
+  assert.deepEqual(readFacts(given, studentKeys), { name: [5, "Ann"] });
+  for (const invalid of [null, 7, "x", [[1, 2]]]) assert.deepEqual(readFacts(invalid, studentKeys), {});
   const roster = classOf({});
   assert.equal(roster.receive(page(ann), undefined, noon), undefined);
   for (let n = 0; n < 9; n++)
@@ -73,7 +74,7 @@ test("untrusted facts are validated and limited", () => {
       { told: Object.fromEntries(Array.from({ length: 100 }, (_, i) => [`test T${n}x${i}`, [5, "done"]])) },
       noon,
     );
-  assert.ok(Object.keys(roster.people[ann]!).length <= 200);
+  assert.ok(Object.keys(roster.people[ann]!).filter((key) => studentKeys.test(key)).length <= 200);
 });
 
 test("only the teacher and the student can decrypt their messages", () => {
@@ -226,7 +227,7 @@ test("the teacher can merge, rename and remove students", () => {
   roster.mergeRows(ann, bob, noon);
   roster.mergeRows(bob, ann, noon);
   assert.deepEqual(rows(), ["Bob 1,2", "Bob 2 "]);
-  assert.deepEqual(Object.keys(roster.messageFor(ann, noon, {}).you!).sort(), ["lesson 1", "lesson 2", "name"]);
+  assert.deepEqual(Object.keys(roster.messageFor(ann, noon, {}).you!).sort(), ["lesson 1", "name"]);
   roster.rename(cleo, "Cleo", noon);
   roster.remove(bob, true, noon);
   assert.deepEqual(rows(), ["Cleo "]);
@@ -393,4 +394,19 @@ test("a class stored by an earlier version keeps its quiz results", () => {
   startQuiz(roster, 30);
   for (const id of [ann, bob]) roster.receive(page(id), { told: quizResult(30, true) }, noon);
   assert.deepEqual(quizCells(roster), [",,0,1,1,1", "1,1,,,1,1"]);
+});
+
+test("a full class evicts nobody who has a mark, and its storage does not bring an evicted student back", () => {
+  const id = (n: number) => `f${n.toString(16).padStart(15, "0")}`;
+  const roster = classOf({});
+  startQuiz(roster, 0);
+  for (let n = 0; n < maxStudents; n++) roster.receive(page(id(n)), { told: n === 0 ? quizResult(0, true) : {} }, noon);
+  roster.lost(noon);
+  const { stored } = roster;
+  assert.ok(roster.receive(page(ann), { told: {} }, noon));
+  roster.add(stored);
+  assert.deepEqual(
+    [id(0), id(1), ann].map((one) => one in roster.people),
+    [true, false, true],
+  );
 });

@@ -7,8 +7,9 @@ import { signalAddress } from "../ui/site";
 import { nameOnBoard, studentsOf, type Student } from "./board";
 import { getValue, type Facts } from "./facts";
 import { quizzesOf } from "./results";
-import { storeClass } from "./storage";
-import { Roster, type StoredClass } from "./roster";
+import { onStored, storeClass, storedClass } from "./storage";
+import { Roster } from "./roster";
+import type { StoredClass } from "./stored-class";
 import { newIncarnation } from "./peer";
 import { codeOf, idOf, keysOf, Cipher, roomOf, readKey, splitSender } from "./crypto";
 import { Signaling } from "./signaling";
@@ -60,7 +61,7 @@ export class Classroom {
         welcome: () => {
           this.unreachable = false;
           this.#connectedAt = Date.now();
-          this.changed.emit();
+          this.refresh();
         },
         joined: () => undefined, // a page that joins sends its full state without being asked
         left: (peer) => {
@@ -80,11 +81,23 @@ export class Classroom {
       for (const id of this.#roster.nextToLoad(Date.now())) this.#sendState(id);
     }, preloadInterval);
     addEventListener("pagehide", () => this.#save());
+    onStored(this.code, () => this.refresh());
     this.#save();
+  }
+
+  /**
+   * Merges what the teacher's other tabs have stored. A tab that was frozen may have missed their events, so each
+   * command and each export begins with this.
+   */
+  refresh(): void {
+    const stored = storedClass(this.code);
+    if (stored) this.#roster.add(stored);
+    this.changed.emit();
   }
 
   /** A copy of the class, for the browser's storage or a file. */
   get stored(): StoredClass {
+    this.refresh();
     return this.#roster.storedAt(Date.now());
   }
 
@@ -121,29 +134,28 @@ export class Classroom {
   }
 
   broadcast(key: string, what: string): void {
-    this.#roster.broadcast(key, what, Date.now());
-    this.#sendToAll();
+    this.#command(() => this.#roster.broadcast(key, what, Date.now()));
   }
 
   rename(id: string, name: string): void {
-    this.#roster.rename(id, name, Date.now());
-    this.#sendToAll(true);
+    this.#command(() => this.#roster.rename(id, name, Date.now()), true);
   }
 
   mergeRows(id: string, other: string): void {
-    this.#roster.mergeRows(id, other, Date.now());
-    this.#sendToAll(true);
+    this.#command(() => this.#roster.mergeRows(id, other, Date.now()));
+  }
+
+  separate(id: string): void {
+    this.#command(() => this.#roster.separate(id, Date.now()));
   }
 
   remove(id: string, out: boolean): void {
-    this.#roster.remove(id, out, Date.now());
-    this.#sendToAll();
+    this.#command(() => this.#roster.remove(id, out, Date.now()));
   }
 
   /** Merges a saved copy of the class into the open class. */
   add(kept: StoredClass): void {
-    this.#roster.add(kept);
-    this.#sendToAll(true);
+    this.#command(() => this.#roster.add(kept), true);
   }
 
   /**
@@ -223,9 +235,13 @@ export class Classroom {
     this.#send(id, this.#roster.messageFor(id, Date.now(), whole ? {} : undefined));
   }
 
-  #sendToAll(whole = false): void {
+  /** Makes a change of the teacher's, and tells the other tabs and the students. `whole` sends each their own facts. */
+  #command(change: () => void, whole = false): void {
+    this.refresh();
+    change();
+    this.#save();
     for (const id of this.#roster.present) this.#sendState(id, whole);
-    this.#change();
+    this.changed.emit();
   }
 
   #change(): void {
@@ -237,7 +253,7 @@ export class Classroom {
     if (this.#ended) return;
     clearTimeout(this.#saveTimer);
     this.#saveTimer = 0;
-    void storeClass(this.stored, this.code).then((isStored) => {
+    void storeClass(this.#roster.storedAt(Date.now()), this.code).then((isStored) => {
       if (isStored || !this.isStored) return;
       this.isStored = false;
       this.changed.emit();

@@ -4,17 +4,9 @@ import { test } from "node:test";
 import type { Progress } from "../ui/progress";
 import { studentsOf } from "./board";
 import { Member, newMembership, progressValues, type MembershipStorage } from "./member";
-import { Roster, type StoredClass } from "./roster";
-
-/** Returns a seeded generator of numbers in [0, 1), using mulberry32. */
-function random(seed: number): () => number {
-  return () => {
-    seed = (seed + 0x6d2b79f5) | 0;
-    let mixed = Math.imul(seed ^ (seed >>> 15), 1 | seed);
-    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
-    return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
-  };
-}
+import { Roster } from "./roster";
+import { random } from "./simulation/random";
+import type { StoredClass } from "./stored-class";
 
 const nothing: Progress = {
   lessons: [],

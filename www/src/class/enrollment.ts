@@ -31,10 +31,12 @@ export function memberOf(code: string): Member {
 export function joinClass(teacher: Uint8Array, secret?: Uint8Array): void {
   const code = codeOf(teacher);
   const stored = read(code);
-  if (secret || !stored.secret) {
+  if (secret && toLink(secret) === stored.secret) {
+    write(code, { ...stored, previous: "", followed: 0 });
+  } else if (secret || !stored.secret) {
     const membership = membershipFor(toLink(teacher), stored, secret);
     const previous = stored.previous || lastStudent(stored);
-    write(code, { ...membership, previous: membership.secret === stored.secret ? "" : previous });
+    write(code, { ...membership, previous });
   } else if (!stored.previous) {
     write(code, withdrawn(stored));
   }
@@ -57,8 +59,8 @@ function membershipFor(teacher: string, replaced: Partial<Membership>, secret?: 
 }
 
 /** Returns the students of a membership, its own included, whose quiz results the teacher lacks. */
-function unsentOf({ secret, facts = {}, delivered = "", unsent = [] }: Partial<Membership>): Earlier[] {
-  return secret && getValue(facts, "exam") !== delivered ? [...unsent, { secret, facts }] : unsent;
+function unsentOf({ secret, facts = {}, papers = {}, delivered = "", unsent = [] }: Partial<Membership>): Earlier[] {
+  return secret && getValue(facts, "exam") !== delivered ? [...unsent, { secret, facts, papers }] : unsent;
 }
 
 /** Returns the membership of a student who may have left. If they return, they go to the class's activity again. */

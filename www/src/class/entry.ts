@@ -4,15 +4,13 @@
 import { h } from "../ui/dom";
 import { linkFields } from "../ui/link";
 import { remembered, rememberedAs } from "../client/web-storage";
+import type { Membership } from "./member";
 
 /** The localStorage key of the current class code. Each Membership is stored under `${classKey}.${code}`. */
 export const classKey = "tabraft.class";
 
-/**
- * Returns part of the stored Membership (member.ts): the disclosure plan, the current quiz, the teacher's clock offset,
- * and the student's seat number.
- */
-export function membership(): { tells?: string; exam?: string; ahead?: number; seat?: number } {
+/** Returns what this browser has stored about its class. */
+export function membership(): Partial<Membership> {
   const code = remembered(classKey);
   return code ? rememberedAs(`${classKey}.${code}`, {}) : {};
 }

@@ -4,8 +4,9 @@
 import { linkFields } from "../ui/link";
 import type { Progress } from "../ui/progress";
 import { isInLab } from "./course";
-import { merge, put, readFacts, getValue, type Facts } from "./facts";
+import { merge, put, readFacts, resultPrefix, getValue, select, timeOf, type Facts } from "./facts";
 import { isRude, generatedName, normalizeName } from "./names";
+import { latestQuizOf, resultKeys } from "./results";
 
 /** The state that a browser stores for its class. */
 export interface Membership {
@@ -14,6 +15,8 @@ export interface Membership {
   /** The student's private key, which is the student's identity. The name is only a label. */
   secret: string;
   facts: Facts;
+  /** This browser's papers in its latest quizzes (results.ts), so that the next quiz cannot displace an unsent one. */
+  papers?: Facts;
   /**
    * The value that this browser last reported for each key. It can differ from `facts`, because another of the
    * student's devices may have reported a newer value.
@@ -28,8 +31,12 @@ export interface Membership {
    * teacher is offline.
    */
   tells?: string;
-  /** The current quiz, a ClassTest as JSON (lab/exam/paper.ts). */
+  /** The current quiz, a ClassTest as JSON (lab/exam/quiz.ts). */
   exam?: string;
+  /** The facts behind `tells` and `exam`, so that a teacher's page with an older copy cannot take them back. */
+  said?: Facts;
+  /** See TeacherMessage.counted. */
+  counted?: string;
   /** See TeacherMessage.seat. */
   seat?: number;
   /** The room of the class's cluster, if the teacher's last navigation command sent the student to that room. */
@@ -38,17 +45,19 @@ export interface Membership {
   unnamed?: boolean;
   /** The name of the last student, until whoever has arrived says who they are: see enrollment.ts. */
   previous?: string;
-  /** The student's quiz result at the time of the teacher's last message. */
+  /** The latest quiz result that the teacher has confirmed. */
   delivered?: string;
   /** The earlier students at this computer whose quiz results have not reached the teacher: see unsent.ts. */
   unsent?: Earlier[];
 }
 
-export type Earlier = Pick<Membership, "secret" | "facts">;
+export type Earlier = Pick<Membership, "secret" | "facts" | "papers">;
 
 /** A message from a student to the teacher. It always contains the student's whole state. */
 export interface StudentMessage {
   told: Facts;
+  /** See Membership.papers. Only earlier versions omit it. */
+  papers?: Facts;
   /** Code cannot be written on the sending page. This is no fact, because it differs between a student's devices. */
   phone?: boolean;
 }
@@ -61,6 +70,10 @@ export interface TeacherMessage {
   said: Facts;
   /** The teacher's copy of the student's facts, sent only if the student's message had missing or outdated facts. */
   you?: Facts;
+  /** The quiz result whose arrival this message confirms, or "". Only earlier versions omit it. */
+  got?: string;
+  /** The student's paper that counts in the current quiz, a Result as JSON. It may be from another device. */
+  counted?: string;
   /** The student's index in the roster, sent once there is a quiz. It selects different questions for each student. */
   seat?: number;
   /** The teacher has removed the student. */
@@ -84,7 +97,7 @@ export const studentKeys =
  *   go      a navigation command: an Activity's id (course.ts), "exam", or "room " and the fragment of an invitation
  *   pause   "on" while the class is paused
  *   tells   the disclosure Plan as JSON (ui/disclosure.ts), or "" to show everything
- *   exam    the current quiz, a ClassTest as JSON (lab/exam/paper.ts)
+ *   exam    the current quiz, a ClassTest as JSON (lab/exam/quiz.ts)
  *   exams   the start times of all quizzes, separated by spaces: see results.ts
  *   ask     a Question as JSON, while the poll is open
  *   answer  the same Question with its answer, while that is shown
@@ -98,8 +111,8 @@ export const inClassCluster = "one Raft";
 /** A navigation command holds for this many milliseconds. An activity of the lab can fill a double period. */
 const commandLifetime = 60 * 60_000;
 const labCommandLifetime = 3 * commandLifetime;
-/** The largest tolerated clock skew between pages. */
-const maxClockSkew = 24 * 60 * 60_000;
+/** How many papers a browser keeps. Each message has all of them. */
+const maxPapers = 8;
 
 /** The storage of a Membership. */
 export interface MembershipStorage {
@@ -109,8 +122,8 @@ export interface MembershipStorage {
 
 /** Returns where the teacher last sent the class, or "" if that was in an earlier session. */
 export function destinationOf(said: Facts, now: number): string {
-  const [at, where] = said["go"] ?? [0, ""];
-  return now - at > (isInLab(where) ? labCommandLifetime : commandLifetime) ? "" : where;
+  const where = getValue(said, "go");
+  return now - timeOf(said["go"], now) > (isInLab(where) ? labCommandLifetime : commandLifetime) ? "" : where;
 }
 
 export function newMembership(key: string, secret: string, id: string): Membership {
@@ -144,6 +157,13 @@ export function progressValues({
     ["place", work],
     ...(exam ? [["exam", exam]] : []),
   ]) as Record<string, string>;
+}
+
+/** Returns a browser's papers, including the latest result in its facts. */
+function papersWith(papers: Facts, facts: Facts): Facts {
+  const key = resultPrefix + latestQuizOf(facts);
+  if (!resultKeys.test(key)) return papers;
+  return Object.fromEntries(Object.entries(merge(papers, { [key]: facts["exam"]! })).slice(-maxPapers));
 }
 
 export class Member {
@@ -194,7 +214,8 @@ export class Member {
 
   /** Returns a message with the student's whole state. */
   message(phone = false): StudentMessage {
-    return { told: this.membership?.facts ?? {}, ...(phone && { phone }) };
+    const { facts = {}, papers = {} } = this.membership ?? {};
+    return { told: facts, papers, ...(phone && { phone }) };
   }
 
   /** Records this browser's progress. Returns whether there is anything new to send. */
@@ -209,11 +230,10 @@ export class Member {
         string,
       ][];
       if (news.length === 0) return kept;
-      return {
-        ...kept,
-        noted: { ...kept.noted, ...Object.fromEntries(news) },
-        facts: news.reduce((facts, [key, said]) => put(facts, key, said, this.#now(kept)), kept.facts),
-      };
+      const facts = news.reduce((all, [key, said]) => put(all, key, said, this.#now(kept)), kept.facts);
+      // A page of an earlier version may have left a result that is not among the papers.
+      const papers = [kept.facts, facts].reduce(papersWith, kept.papers ?? {});
+      return { ...kept, noted: { ...kept.noted, ...Object.fromEntries(news) }, facts, papers };
     });
   }
 
@@ -237,22 +257,28 @@ export class Member {
     const message = given as TeacherMessage | undefined,
       now = this.clock();
     if (!message?.said || !Number.isSafeInteger(message.at)) return undefined;
-    this.said = merge(this.said, readFacts(message.said, teacherKeys, message.at + maxClockSkew));
+    this.said = [this.membership?.said ?? {}, readFacts(message.said, teacherKeys)].reduce(merge, this.said);
     this.removed = message.out === true;
     // Messages carry `called` only while the class forms a cluster, so keep the last value.
     if (message.called) this.#boardName = normalizeName(String(message.called));
+    // Earlier versions also send the paper of the student's other device.
+    const you = select(readFacts(message.you, studentKeys), (key) => key !== "exam");
     this.#change((kept) => {
-      const facts = merge(kept.facts, readFacts(message.you, studentKeys, message.at + maxClockSkew)),
-        ahead = message.at - now;
-      const tells = getValue(this.said, "tells"),
-        exam = getValue(this.said, "exam"),
-        seat = Number.isSafeInteger(message.seat) ? Math.abs(message.seat!) : (kept.seat ?? 0);
-      const delivered = getValue(facts, "exam");
-      const same =
-        facts === kept.facts && tells === (kept.tells ?? "") && exam === (kept.exam ?? "") && seat === (kept.seat ?? 0);
-      return same && delivered === (kept.delivered ?? "") && Math.abs(ahead - (kept.ahead ?? Infinity)) < 1000
-        ? kept
-        : { ...kept, facts, ahead, tells, exam, seat, delivered };
+      const facts = merge(kept.facts, you);
+      const result = getValue(facts, "exam");
+      const ahead = message.at - now;
+      const changed: Membership = {
+        ...kept,
+        facts,
+        ahead: Math.abs(ahead - (kept.ahead ?? Infinity)) < 1000 ? kept.ahead! : ahead,
+        said: select(this.said, (key) => key === "tells" || key === "exam"),
+        tells: getValue(this.said, "tells"),
+        exam: getValue(this.said, "exam"),
+        seat: Number.isSafeInteger(message.seat) ? Math.abs(message.seat!) : (kept.seat ?? 0),
+        counted: typeof message.counted === "string" ? message.counted : "",
+        delivered: (message.got ?? result) === result ? result : (kept.delivered ?? ""),
+      };
+      return JSON.stringify(changed) === JSON.stringify(kept) ? kept : changed;
     });
     return message;
   }

@@ -10,6 +10,7 @@ import { onShortcut } from "../ui/shortcuts";
 import { applyTheme } from "../ui/theme";
 import { showAddress } from "./address";
 import { mistakeText, type Poll, type ProjectorState, type StepTotal } from "./board";
+import { capitalize } from "./course";
 import { projectorChannel, type ToProjector, type ToTeacher } from "./projector-channel";
 
 applyTheme();
@@ -74,15 +75,16 @@ function draw(picture: ProjectorState): void {
   const prompt = picture.link && "Scan the code to join";
   say(here, picture.here === 0 ? prompt : picture.here === 1 ? "1 student" : `${picture.here} students`);
   set(document.body, "data-paused", picture.paused);
-  const { title, totals: sums, mistakes, question, paused, test } = picture;
-  const now = JSON.stringify([title, sums, mistakes, question, paused, test]);
+  const { title, totals: sums, mistakes, question, paused, test, review } = picture;
+  const now = JSON.stringify([title, sums, mistakes, question, paused, test, review]);
   if (now === drawn) return;
   drawn = now;
   testEnds = test?.ends ?? 0;
   drawClock();
-  if (paused) content.replaceChildren(h("h1", {}, "Eyes up front, please"));
-  else if (test) content.replaceChildren(h("h1", {}, "Quiz: time left"), clock, sum({ ...test, text: "submitted" }));
-  else if (question) content.replaceChildren(...bars(question));
+  if (test) content.replaceChildren(h("h1", {}, "Quiz: time left"), clock, sum({ ...test, text: "submitted" }));
+  else if (paused) content.replaceChildren(h("h1", {}, "Eyes up front, please"));
+  else if (question) content.replaceChildren(...(question.right === undefined ? openPoll(question) : bars(question)));
+  else if (review) content.replaceChildren(h("h1", {}, "Quiz: correct answers"), ...review.map(kindTotal));
   else {
     // Space is limited, so each listed mistake takes the place of a total.
     content.replaceChildren(
@@ -108,11 +110,28 @@ function sum({ text, done, of }: StepTotal): HTMLElement {
   );
 }
 
-function bars({ about, text, choices, right, why, answered, of }: Poll): HTMLElement[] {
-  const most = Math.max(1, ...choices.map(({ people }) => people));
-  // The explanation replaces the question's introduction.
+function kindTotal({ text, done, of }: StepTotal): HTMLElement {
+  return h(
+    "p",
+    { class: "choice kind" },
+    h("span", {}, capitalize(text)),
+    h("progress", { max: of, value: done, "aria-label": text }),
+    h("strong", {}, `${done} of ${of}`),
+  );
+}
+
+function openPoll({ about, text, choices, answered, of }: Poll): HTMLElement[] {
   return [
-    ...(why ? [] : [h("p", { class: "about" }, about)]),
+    h("p", { class: "about" }, about),
+    h("h1", {}, text),
+    ...choices.map((choice) => h("p", { class: "option" }, choice.text)),
+    sum({ done: answered, of, text: "answered" }),
+  ];
+}
+
+function bars({ text, choices, right, why = "" }: Poll): HTMLElement[] {
+  const most = Math.max(1, ...choices.map(({ people }) => people));
+  return [
     h("h1", {}, text),
     ...choices.map((choice, i) =>
       h(
@@ -123,7 +142,7 @@ function bars({ about, text, choices, right, why, answered, of }: Poll): HTMLEle
         h("strong", {}, String(choice.people)),
       ),
     ),
-    why ? h("p", { class: "why" }, why) : h("p", { class: "about" }, `${answered} of ${of} answered`),
+    h("p", { class: "why" }, why),
   ];
 }
 

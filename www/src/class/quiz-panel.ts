@@ -3,21 +3,28 @@
 import { drawOnce, h, say } from "../ui/dom";
 import { count } from "../ui/labels";
 import { ownValue } from "../ui/own";
-import type { Result } from "../lab/exam/paper";
-import { countCorrect } from "./board";
+import { quizTotals } from "./board";
 import type { Activities } from "./activities";
-import { quizTime } from "./results";
+import { countCorrect, markOf, quizTime, type CountedResult, type Result } from "./results";
+
+const unsubmittedNote =
+  "A paper that is not submitted counts with the answers that have arrived. " +
+  "Any others follow when that student's page reconnects.";
 
 export class QuizPanel {
-  #title = h("h2");
+  #title = h("h2", { "aria-live": "polite" });
   #quizMenu = h("select", { "aria-label": "Quiz" });
   #table = h("table");
+  #note = h("p", { class: "summary" });
+  /** Whether the class was at the quiz in the last redraw. Between changes, the teacher folds and unfolds the panel. */
+  #wasAtQuiz = false;
   readonly element = h(
-    "section",
+    "details",
     { class: "results", "aria-label": "Quiz results", hidden: true },
-    h("div", { role: "status" }, this.#title),
+    h("summary", {}, this.#title),
     this.#quizMenu,
     this.#table,
+    this.#note,
   );
 
   constructor(readonly activities: Activities) {
@@ -25,36 +32,40 @@ export class QuizPanel {
   }
 
   draw(): void {
-    const { timeLeft, room } = this.activities;
+    const { timeLeft, room, quiz, isAtQuiz, isQuizLive } = this.activities;
     const tests = room.quizzes;
+    const latest = String(quiz?.at);
+    if (isAtQuiz !== this.#wasAtQuiz) this.element.open = this.#wasAtQuiz = isAtQuiz;
     this.element.hidden = tests.length === 0;
     this.#quizMenu.hidden = tests.length < 2;
     drawOnce(this.#quizMenu, tests, () =>
       tests.map((test, i) =>
-        h("option", { value: test, selected: i === tests.length - 1 }, `Quiz ${i + 1}, ${quizTime(test)}`),
+        h("option", { value: test, selected: test === latest }, `Quiz ${i + 1}, ${quizTime(test)}`),
       ),
     );
     const test = this.#quizMenu.value,
-      running = timeLeft > 0 && test === tests.at(-1);
+      running = isQuizLive && test === latest;
     const taken = room.people.flatMap(({ name, results }) => (results[test] ? [{ name, result: results[test] }] : []));
     const minutes = Math.ceil(timeLeft / 60_000),
       done = taken.filter(({ result }) => result.done).length;
     say(
       this.#title,
-      `${running ? `Quiz: ${count(minutes, "minute")} left` : "Quiz"}. ` +
+      `${running && timeLeft > 0 ? `Quiz: ${count(minutes, "minute")} left` : "Quiz"}. ` +
         `${done} of ${room.people.length} submitted.`,
     );
+    say(this.#note, !running && done < taken.length ? unsubmittedNote : "");
     drawOnce(this.#table, [taken, running], () => (taken.length > 0 ? rows(taken, running) : []));
   }
 }
 
-function rows(taken: readonly { name: string; result: Result }[], running: boolean): HTMLElement[] {
-  const kinds = [...new Set(taken.flatMap(({ result }) => Object.keys(result.right)))];
+function rows(taken: readonly { name: string; result: CountedResult }[], running: boolean): HTMLElement[] {
+  const totals = quizTotals(taken.map(({ result }) => result));
+  const kinds = totals.map(({ text }) => text);
+  const mean = taken.reduce((sum, { result }) => sum + countCorrect(result), 0) / taken.length;
   const mark = ({ right, open }: Result, kind: string) => {
     const is = open?.includes(kind) ? undefined : ownValue(right, kind);
     return h("td", { "data-right": is === undefined ? "" : String(is) }, is === undefined ? "–" : is ? "✓" : "✗");
   };
-  const correct = (kind: string) => taken.filter(({ result }) => ownValue(result.right, kind)).length;
   return [
     h(
       "thead",
@@ -66,6 +77,13 @@ function rows(taken: readonly { name: string; result: Result }[], running: boole
         h("th", { scope: "col" }, "Correct"),
         ...kinds.map((kind) => h("th", { scope: "col" }, kind)),
       ),
+      h(
+        "tr",
+        { class: "totals" },
+        h("th", { scope: "row" }, "All students"),
+        h("td", {}, `mean ${mean.toFixed(1)}`),
+        ...totals.map(({ done, of }) => h("td", {}, `${done} of ${of}`)),
+      ),
     ),
     h(
       "tbody",
@@ -75,25 +93,17 @@ function rows(taken: readonly { name: string; result: Result }[], running: boole
           "tr",
           {},
           h("th", { scope: "row" }, name),
-          h(
-            "td",
-            {},
-            `${countCorrect(result)} of ${Object.keys(result.right).length}${running && !result.done ? " so far" : ""}`,
-          ),
+          markCell(result, running),
           ...kinds.map((kind) => mark(result, kind)),
         ),
       ),
     ),
-    h(
-      "tfoot",
-      {},
-      h(
-        "tr",
-        {},
-        h("th", { scope: "row" }, "All students"),
-        h("td", {}),
-        ...kinds.map((kind) => h("td", {}, `${correct(kind)} of ${taken.length}`)),
-      ),
-    ),
   ];
+}
+
+function markCell(result: CountedResult, running: boolean): HTMLElement {
+  const cell = h("td", {}, markOf(result));
+  if (!result.done) cell.append(running ? " so far" : h("small", {}, " not submitted"));
+  for (const mark of result.otherMarks) cell.append(h("small", {}, ` also handed in ${mark}`));
+  return cell;
 }

@@ -1,47 +1,78 @@
-// Keeps the results of each quiz. A student's page reports only its latest result, under the key "exam". The teacher's
-// page copies it to a key for that quiz, such as ".exam 1800000000000". A quiz is identified by its start time.
+// Keeps the results of each quiz. A student's latest result has the key "exam". It is merged into a record (papers.ts)
+// under a key for that quiz, such as ".exam 1800000000000". A quiz is identified by its start time.
 
-import { readResult, readTest, type Result } from "../lab/exam/paper";
-import { merge, getValue, type Facts } from "./facts";
+import { readTest } from "../lab/exam/quiz";
+import { isHandedIn, markOf, readResult, type Result } from "../lab/exam/result";
+import { merge, getValue, readQuizzes, resultPrefix, type Fact, type Facts } from "./facts";
+import { readRecord } from "./papers";
+import type { ClassState } from "./stored-class";
 
-/** The maximum number of quizzes in a class. The list of their start times must fit into one fact's value. */
-export const maxQuizzes = 60;
+export { countCorrect, markOf, type Result } from "../lab/exam/result";
 
-const prefix = ".exam ";
+export const resultKeys = /^\.exam \d{1,16}$/;
 
 export function isResult(key: string): boolean {
-  return key.startsWith(prefix);
+  return key.startsWith(resultPrefix);
 }
 
+/** Returns the quiz of a result's key. */
+export function quizOfKey(key: string): string {
+  return key.slice(resultPrefix.length);
+}
+
+/** The paper that counts, and the differing marks of the other papers that the student has handed in. */
+export type CountedResult = Result & { otherMarks: string[] };
+
+/** The board reads all records many times in each redraw, and few of them change. */
+const parsed = new WeakMap<Fact, CountedResult | undefined>();
+
 /** Returns a student's results, by quiz. */
-export function resultsOf(facts: Facts): Record<string, Result> {
-  const told = [...Object.keys(facts).filter(isResult), "exam"].sort(
-    (a, b) => (facts[a]?.[0] ?? 0) - (facts[b]?.[0] ?? 0),
-  );
-  const results = told.flatMap((key) => readResult(getValue(facts, key)) ?? []);
-  return Object.fromEntries(results.map((result) => [result.test, result]));
+export function resultsOf(facts: Facts): Record<string, CountedResult> {
+  const results: Record<string, CountedResult> = {};
+  for (const key of Object.keys(facts).filter(isResult)) {
+    const record = facts[key]!;
+    if (!parsed.has(record)) parsed.set(record, countedResult(record));
+    const result = parsed.get(record);
+    if (result) results[quizOfKey(key)] = result;
+  }
+  return results;
+}
+
+function countedResult(record: Fact): CountedResult | undefined {
+  const [counted, ...others] = readRecord(record).papers;
+  if (!counted) return undefined;
+  const marks = new Set(others.filter(isHandedIn).map(markOf));
+  marks.delete(markOf(counted));
+  return { ...counted, otherMarks: [...marks] };
 }
 
 /** Returns the quizzes of a class, oldest first. */
-export function quizzesOf({ said, people }: { said: Facts; people: Readonly<Record<string, Facts>> }): string[] {
+export function quizzesOf({ said }: Pick<ClassState, "said">): string[] {
+  return readQuizzes(`${getValue(said, "exams")} ${readTest(getValue(said, "exam"))?.at ?? ""}`);
+}
+
+/** Returns the quizzes that a copy of a class may not have in its list. Earlier versions lost some, or had no list. */
+export function findQuizzes({ said, people }: ClassState): string[] {
   const last = readTest(getValue(said, "exam"))?.at;
   if (last === undefined) return [];
-  // Earlier versions stored no list, so their quizzes are recovered from the results.
-  const listed = said["exams"]
-    ? getValue(said, "exams").split(" ")
-    : Object.values(people).flatMap((facts) => Object.keys(resultsOf(facts)));
-  const earlier = new Set(listed.map(Number).filter((at) => Number.isSafeInteger(at) && at > 0 && at < last));
-  return [...[...earlier].sort((a, b) => a - b), last].slice(-maxQuizzes).map(String);
+  const students = Object.values(people);
+  const archived = students.flatMap((facts) => Object.keys(facts).filter(isResult).map(quizOfKey));
+  const reported = said["exams"] ? [] : students.map(latestQuizOf).filter((test) => Number(test) < last);
+  return [...new Set([...archived, ...reported, String(last)])];
+}
+
+/** Returns the quiz of a student's latest result, or "". */
+export function latestQuizOf(facts: Facts): string {
+  return readResult(getValue(facts, "exam"))?.test ?? "";
 }
 
 /**
- * Returns a student's facts with the latest quiz result copied to the key for that quiz. A result is ignored if its
- * quiz is not in `tests`, because such a result comes from another class.
+ * Returns a student's facts with the latest result merged into the record of its quiz. A result is ignored if its quiz
+ * is not in `tests`, because such a result may come from another class.
  */
 export function withResultArchived(facts: Facts, tests: readonly string[]): Facts {
-  const latest = facts["exam"],
-    test = readResult(getValue(facts, "exam"))?.test;
-  return latest && test && tests.includes(test) ? merge(facts, { [prefix + test]: latest }) : facts;
+  const test = latestQuizOf(facts);
+  return tests.includes(test) ? merge(facts, { [resultPrefix + test]: facts["exam"]! }) : facts;
 }
 
 /** Formats the start of a quiz in local time, in a sortable form: "2027-02-10 14:05". */

@@ -1,32 +1,24 @@
 // The teacher's roster: each student's facts, who is connected, and the broadcast state. It does not use the DOM, so it
 // is tested without a browser.
 
-import { ownValue } from "../ui/own";
-import { maxFacts, merge, put, readFacts, getValue, type Facts } from "./facts";
+import { readTest } from "../lab/exam/quiz";
+import { maxFacts, merge, put, readFacts, renew, resultPrefix, getValue, select, timeOf, type Facts } from "./facts";
+import { claimName, nameOf } from "./labels";
 import { studentKeys, type StudentMessage, type TeacherMessage } from "./member";
 import { normalizeName } from "./names";
+import { isOutdatedCopy } from "./papers";
 import type { Peer } from "./peer";
-import { isResult, maxQuizzes, quizzesOf, withResultArchived } from "./results";
+import { latestQuizOf, quizOfKey, quizzesOf, resultKeys } from "./results";
+import {
+  isEvictable,
+  maxStudents,
+  mergeClass,
+  rowOf,
+  type ClassState,
+  type People,
+  type StoredClass,
+} from "./stored-class";
 
-/** A class as it is stored in the teacher's browser or in a file. */
-export interface StoredClass {
-  /** The teacher's private key, which decrypts the students' messages. */
-  secret: string;
-  said: Facts;
-  people: Readonly<Record<string, Facts>>;
-}
-
-// The teacher's facts about a student have these keys in addition to studentKeys:
-//
-//   .came   when the first message arrived, or the first one after a long absence
-//   .seen   when the student's last page disconnected; "gone" unless that was due to the teacher's connection
-//   .same   the id of the row into which this one was merged
-//   .exam N the result of the quiz that started at N: see results.ts
-//   .phone  "yes" if all of the student's open pages, or the last one, are on phones
-//   .out    "yes" if the teacher has removed the student
-
-/** The maximum number of students. */
-export const maxStudents = 500;
 /** The maximum number of students in the class's cluster. A room holds 64 servers, including the teacher's tabs. */
 const maxClusterStudents = 60;
 /** The maximum number of students who preload the lab at once, and the timeout of a student's turn in milliseconds. */
@@ -38,11 +30,9 @@ const preloadDelay = 30_000;
 /** A student who reconnects after this many milliseconds without any change begins a new session. */
 export const sessionGap = 60 * 60_000;
 
-const maxClockSkew = 24 * 60 * 60_000;
-
 export class Roster {
-  said: Facts;
-  people: Readonly<Record<string, Facts>>;
+  said: Facts = {};
+  people: People = {};
   readonly secret: string;
   /** Each student's open pages: for each incarnation, whether it is on a phone. */
   #pages = new Map<string, Map<string, boolean>>();
@@ -51,8 +41,16 @@ export class Roster {
   /** The students who are preloading the lab, with their start times. */
   #loading = new Map<string, number>();
 
-  constructor({ secret, said, people }: StoredClass) {
-    [this.secret, this.said, this.people] = [secret, said, people];
+  constructor(stored: StoredClass) {
+    this.secret = stored.secret;
+    this.add(stored);
+  }
+
+  /** Merges another copy of the class, or a part of one, into this one. */
+  add(more: ClassState): void {
+    const { said, people } = mergeClass(this, more);
+    this.said = said;
+    this.people = people;
   }
 
   get stored(): StoredClass {
@@ -65,7 +63,7 @@ export class Roster {
   /** Returns the class for the teacher's next page, which learns from it that the connected students were just here. */
   storedAt(now: number): StoredClass {
     const people = { ...this.people };
-    for (const id of this.#pages.keys()) people[id] = { ...people[id], ".seen": [now, ""] };
+    for (const id of this.#pages.keys()) people[id] = renew(people[id]!, ".seen", "", now);
     return { ...this.stored, people };
   }
 
@@ -75,21 +73,33 @@ export class Roster {
     message: unknown,
     now: number,
   ): TeacherMessage | undefined {
-    const { told: given, phone } = (message ?? {}) as Partial<Record<keyof StudentMessage, unknown>>;
+    const { told: given, papers, phone } = (message ?? {}) as Partial<Record<keyof StudentMessage, unknown>>;
     if (!given) return undefined;
-    const told = readFacts(given, studentKeys, now + maxClockSkew),
-      before = this.people[id];
-    if (!before && !this.#makeRoom()) return undefined;
-    const tests = quizzesOf(this);
+    if (!this.people[id] && !this.#makeRoom()) return undefined;
+    const told = readFacts(given, studentKeys);
+    const known = this.people[id] ?? {};
     // Time without progress counts from the arrival, so that nobody is "stuck" since last week's class.
-    const arrives = !this.#pages.has(id) && Object.values(before ?? {}).every(([at]) => now - at > sessionGap);
-    const known: Facts = arrives ? { ...before, ".came": [now, ""] } : (before ?? {});
-    const facts = merge(withResultArchived(known, tests), withResultArchived(told, tests));
-    if (Object.keys(facts).filter((key) => !isResult(key)).length <= maxFacts) this.#setFacts(id, facts);
+    const arrives = !this.#pages.has(id) && Object.values(known).every((fact) => now - timeOf(fact, now) > sessionGap);
+    const claim = claimName(this.people, id, nameOf(id, merge(known, told)), now);
+    this.add({ said: {}, people: { [id]: { ...this.#admitted(known, told, papers), ...claim } } });
+    if (arrives) this.#setFact(id, ".came", "", now);
     this.#pages.set(id, (this.#pages.get(id) ?? new Map<string, boolean>()).set(incarnation, phone === true));
     this.#noteDevices(id, now);
     if (getValue(known, ".seen") !== "") this.#setFact(id, ".seen", "", now);
-    return this.messageFor(id, now, told);
+    const got = quizzesOf(this).includes(latestQuizOf(told)) ? getValue(told, "exam") : "";
+    return { ...this.messageFor(id, now, told), got };
+  }
+
+  /** Returns the facts of a student's message that may enter the class. */
+  #admitted(known: Facts, told: Facts, papers: unknown): Facts {
+    const fits = Object.keys({ ...known, ...told }).filter((key) => !key.startsWith(".")).length <= maxFacts;
+    const record = known[resultPrefix + latestQuizOf(told)];
+    const isOutdated = !papers && record !== undefined && isOutdatedCopy(told["exam"]!, record);
+    const quizzes = quizzesOf(this);
+    return {
+      ...select(told, (key) => (key === "exam" ? !isOutdated : fits || key in known)),
+      ...select(readFacts(papers, resultKeys), (key) => quizzes.includes(quizOfKey(key))),
+    };
   }
 
   /** Records that a page has disconnected. */
@@ -98,7 +108,7 @@ export class Roster {
     if (!pages?.delete(incarnation)) return;
     if (pages.size > 0) return this.#noteDevices(id, now);
     this.#pages.delete(id);
-    this.#setFacts(id, { ...this.people[id], ".seen": [now, "gone"] });
+    this.#setFact(id, ".seen", "gone", now);
   }
 
   /** Marks all students as disconnected, because the teacher's own connection was lost. */
@@ -112,8 +122,11 @@ export class Roster {
    * teacher has newer facts, the message includes the teacher's copy.
    */
   messageFor(id: string, now: number, has?: Facts): TeacherMessage {
-    const known = has && this.#visibleFacts(id);
-    const out = getValue(this.people[id] ?? {}, ".out") === "yes",
+    const own = this.people[id] ?? {};
+    // A device stores these as its own, so they include neither a merged row's facts nor another device's paper.
+    const known = has && select(own, (key) => !key.startsWith(".") && key !== "exam");
+    const quiz = readTest(getValue(this.said, "exam"));
+    const out = getValue(own, ".out") === "yes",
       { go, ...others } = this.said;
     const invited =
       !go?.[1].startsWith("room ") ||
@@ -123,7 +136,8 @@ export class Roster {
       at: now,
       said: invited ? this.said : others,
       ...(known && merge(has, known) !== has && { you: known }),
-      ...(this.said["exam"] && { seat: Object.keys(this.people).indexOf(id) }),
+      got: "",
+      ...(quiz && { seat: Object.keys(this.people).indexOf(id), counted: getValue(own, resultPrefix + quiz.at) }),
       ...(out && { out }),
       ...(this.#loading.has(id) && { load: true }),
     };
@@ -132,37 +146,36 @@ export class Roster {
   /** Sets a broadcast key: see teacherKeys in member.ts. */
   broadcast(key: string, what: string, now: number): void {
     if (key === "go") this.#invited.clear();
-    // Record the list of quizzes before the previous value of "exam" is overwritten.
-    if (key === "exam") this.said = put(this.said, "exams", quizzesOf(this).join(" "), now);
-    // Clear "go" first, so that a repeated navigation command gets a new timestamp.
-    this.said = put(key === "go" ? put(this.said, key, "", now) : this.said, key, what, now);
+    // A repeated navigation command is a new one.
+    const write = key === "go" ? renew : put;
+    this.add({ said: write(this.said, key, what, now), people: {} });
   }
 
-  /** Renames a student, also on the student's own pages. */
+  /** Renames a row, also on its student's pages. Rows that were merged into it keep their names for an undo. */
   rename(id: string, name: string, now: number): void {
     const tidy = normalizeName(name);
-    if (tidy !== "") for (const one of this.#row(id)) this.#setFact(one, "name", tidy, now);
+    const shown = this.#row(id).reduce<Facts>((all, one) => merge(all, this.people[one]!), {});
+    if (tidy === "" || tidy === getValue(shown, "name")) return;
+    const renamed = select(renew(shown, "name", tidy, now), (key) => key === "name");
+    const claim = claimName(this.people, id, nameOf(id, renamed), now);
+    this.add({ said: {}, people: { [id]: { ...renamed, ...claim } } });
   }
 
-  /** Merges two rows that belong to one student. */
+  /** Shows two rows as one. The facts of each stay apart. */
   mergeRows(id: string, other: string, now: number): void {
     if (rowOf(this.people, id) !== rowOf(this.people, other))
       this.#setFact(rowOf(this.people, id), ".same", rowOf(this.people, other), now);
   }
 
+  /** Undoes the merge of a row into another. */
+  separate(id: string, now: number): void {
+    // The other row may point back, if two copies of the class have merged them in opposite directions.
+    for (const one of [rowOf(this.people, id), id]) this.#setFact(one, ".same", "", now);
+  }
+
   /** Removes or restores a student. */
   remove(id: string, out: boolean, now: number): void {
     for (const one of this.#row(id)) this.#setFact(one, ".out", out ? "yes" : "", now);
-  }
-
-  /** Merges another copy of the same class into this one. */
-  add({ said, people }: StoredClass): void {
-    const tests = new Set([...quizzesOf(this), ...quizzesOf({ said, people })]);
-    this.said = merge(this.said, said);
-    if (tests.size > quizzesOf(this).length) {
-      this.said = put(this.said, "exams", [...tests].slice(-maxQuizzes).join(" "), 0);
-    }
-    for (const [id, facts] of Object.entries(people)) this.#setFacts(id, merge(this.people[id] ?? {}, facts));
   }
 
   /** Returns the students whose turn it now is to preload the lab. */
@@ -173,7 +186,7 @@ export class Roster {
         this.#pages.has(id) &&
         getValue(facts, "laptop") === "yes" &&
         getValue(facts, "lab") !== "ready" &&
-        now - (facts[".came"]?.[0] ?? 0) >= preloadDelay
+        now - timeOf(facts[".came"], now) >= preloadDelay
       );
     };
     for (const [id, since] of this.#loading) if (!needs(id) || now - since > preloadTimeout) this.#loading.delete(id);
@@ -195,18 +208,8 @@ export class Roster {
     return Object.keys(this.people).filter((other) => rowOf(this.people, other) === row);
   }
 
-  /** Returns the facts that a student's own pages may see, merged over all ids of the row. */
-  #visibleFacts(id: string): Facts {
-    const facts = this.#row(id).reduce<Facts>((all, one) => merge(all, this.people[one]!), {});
-    return Object.fromEntries(Object.entries(facts).filter(([key]) => !key.startsWith(".")));
-  }
-
   #setFact(id: string, key: string, what: string, now: number): void {
-    this.#setFacts(id, put(this.people[id] ?? {}, key, what, now));
-  }
-
-  #setFacts(id: string, facts: Facts): void {
-    if (facts !== this.people[id]) this.people = { ...this.people, [id]: facts };
+    this.people = { ...this.people, [id]: renew(this.people[id] ?? {}, key, what, now) };
   }
 
   /**
@@ -216,25 +219,11 @@ export class Roster {
   #makeRoom(): boolean {
     const all = Object.entries(this.people);
     if (all.length < maxStudents) return true;
-    const idle = all.find(
-      ([id, facts]) =>
-        !this.#pages.has(id) &&
-        (getValue(facts, ".out") === "yes" || !Object.keys(facts).some((key) => /^(?:lesson|gap|test) /.test(key))),
-    );
-    if (!idle) return false;
-    const { [idle[0]]: _, ...rest } = this.people;
-    this.people = rest;
+    const idle = all.filter(([id, facts]) => !this.#pages.has(id) && isEvictable(facts));
+    const excess = all.length + 1 - maxStudents; // two copies together may have more than the maximum
+    if (idle.length < excess) return false;
+    const evicted = new Set(idle.slice(0, excess));
+    this.people = Object.fromEntries(all.filter((student) => !evicted.has(student)));
     return true;
-  }
-}
-
-/** Returns the id of the row into which a student was merged. If two copies of a class merged rows in opposite
- * directions, the smallest id in the cycle wins. */
-export function rowOf(people: Readonly<Record<string, Facts>>, id: string): string {
-  const way: string[] = [];
-  for (let at = id; ; at = getValue(people[at]!, ".same")) {
-    if (way.includes(at)) return way.slice(way.indexOf(at)).sort()[0]!;
-    if (!ownValue(people, getValue(people[at] ?? {}, ".same"))) return at;
-    way.push(at);
   }
 }

@@ -3,10 +3,10 @@
 import { toLink } from "../ui/bytes";
 import { remember, remembered } from "../client/web-storage";
 import { Database } from "../lab/workspace/indexed-db";
-import { maxFacts, merge, readFacts, type Facts } from "./facts";
+import { maxFacts, readFacts } from "./facts";
 import { studentKeys, teacherKeys } from "./member";
-import { maxStudents, type StoredClass } from "./roster";
-import { maxQuizzes } from "./results";
+import { resultKeys } from "./results";
+import { maxStudents, mergeClass, type ClassState, type StoredClass } from "./stored-class";
 import { codeOf, keysOf, readKey } from "./crypto";
 
 /** The localStorage key of the code of the class used last. Each class is stored under `${key}.${code}`. */
@@ -14,7 +14,12 @@ const key = "tabraft.teacher";
 /** The maximum size of a class file, in bytes. */
 export const maxFileSize = 8 << 20;
 
-const rosterKeys = new RegExp(`${studentKeys.source}|^\\.(?:came|seen|same|phone|out|exam \\d{1,16})$`);
+const rosterKeys = new RegExp(
+  `${studentKeys.source}|${resultKeys.source}|^\\.(?:came|seen|same|phone|out|named .{1,60})$`,
+);
+/** A stored class may be the merge of two full copies, and has the teacher's facts beside those of each student. */
+const maxStoredStudents = 2 * maxStudents;
+const maxStoredFacts = 3 * maxFacts;
 
 /** Serializes a class, including its private key. */
 export function writeClass({ secret, said, people }: StoredClass): string {
@@ -33,13 +38,11 @@ export function readClass(text: string): StoredClass {
   if (given.version !== 1) throw new Error("it was saved by a newer version of tabraft");
   const people = Object.entries(given.people ?? {})
     .filter(([id]) => /^[0-9a-f]{16}$/.test(id))
-    .slice(0, maxStudents);
+    .slice(0, maxStoredStudents);
   return {
     secret: given.secret!,
-    said: readFacts(given.said, teacherKeys, Number.MAX_SAFE_INTEGER),
-    people: Object.fromEntries(
-      people.map(([id, facts]) => [id, readFacts(facts, rosterKeys, Number.MAX_SAFE_INTEGER, maxFacts + maxQuizzes)]),
-    ),
+    said: readFacts(given.said, teacherKeys),
+    people: Object.fromEntries(people.map(([id, facts]) => [id, readFacts(facts, rosterKeys, maxStoredFacts)])),
   };
 }
 
@@ -79,7 +82,8 @@ export function storedClasses(): { code: string; people: number }[] {
  * refuses, or if the disk has no room for the class.
  */
 export async function storeClass(kept: StoredClass, code: string): Promise<boolean> {
-  const text = writeClass(merged(kept, storedClass(code)));
+  const empty: ClassState = { said: {}, people: {} };
+  const text = writeClass({ ...kept, ...[kept, storedClass(code) ?? empty].reduce(mergeClass, empty) });
   remember(`${key}.${code}`, text);
   remember(key, code);
   try {
@@ -104,12 +108,11 @@ function requireSpace(bytes: number): Promise<void> {
   return spaceCheck.run("readwrite", (store) => store.put(new Blob([new ArrayBuffer(bytes + spareSpace)]), "last"));
 }
 
-function merged(kept: StoredClass, other: StoredClass | undefined): StoredClass {
-  if (!other) return kept;
-  const people: Record<string, Facts> = {};
-  for (const id of new Set([...Object.keys(kept.people), ...Object.keys(other.people)]))
-    people[id] = merge(kept.people[id] ?? {}, other.people[id] ?? {});
-  return { ...kept, said: merge(kept.said, other.said), people };
+/** Calls a function whenever another tab has stored the class with a code. */
+export function onStored(code: string, listener: () => void): void {
+  addEventListener("storage", (event) => {
+    if (event.key === `${key}.${code}`) listener();
+  });
 }
 
 /** Deletes a class from this browser. */

@@ -31,7 +31,7 @@ export class StudentDialog {
     const student = this.activities.room.people.find((one) => one.id === id);
     if (!student) return;
     this.#id = id;
-    this.#controls.open = false;
+    this.#controls.open = student.merged.length > 0;
     this.#controls.replaceChildren(h("summary", {}, "Rename, merge or remove"), ...this.#controlsFor(student));
     this.element.showModal();
     this.draw();
@@ -57,7 +57,7 @@ export class StudentDialog {
     ]);
   }
 
-  #controlsFor({ id, name }: Student): HTMLElement[] {
+  #controlsFor({ id, name, merged }: Student): HTMLElement[] {
     const { room } = this.activities;
     const closeAnd = (action: () => void) => {
       this.element.close();
@@ -80,9 +80,17 @@ export class StudentDialog {
     merge.addEventListener("submit", (event) => {
       event.preventDefault();
       closeAnd(() => room.mergeRows(id, other.value));
+      this.activities.outcome.emit("The rows are merged. To undo that, click the name on the board.");
     });
     const remove = button("Remove from the class", () => closeAnd(() => room.remove(id, true)), { class: "danger" });
-    return [rename, merge, remove];
+    const undo = merged.map((row) =>
+      h(
+        "p",
+        { class: "actions" },
+        button(`Undo the merge of ${row.name}`, () => closeAnd(() => room.separate(row.id))),
+      ),
+    );
+    return [rename, merge, ...undo, remove];
   }
 }
 

@@ -5,6 +5,8 @@ import { toLink } from "../ui/bytes";
 import { classKey, inClass } from "./entry";
 import type { Client } from "../client/client";
 import type { CodeEditor } from "../lab/editor/code-editor";
+import { collectExam, hasBegunQuiz, hasUnsentAnswers } from "../lab/exam/paper";
+import { classTest, classTime, timeLeft } from "../lab/exam/quiz";
 import { pack } from "../learn/link";
 import { linkFields } from "../ui/link";
 import { remembered } from "../client/web-storage";
@@ -32,6 +34,8 @@ const maxRunLength = 32_000;
  * so the rest of a word would land in other code.
  */
 const typingPause = 2000;
+/** The interval at which answers are sent again until the teacher confirms them, in milliseconds. */
+const resendInterval = 5000;
 
 /** The result of classroom.me(), for scripts. */
 export interface Me {
@@ -50,6 +54,8 @@ declare global {
 const isLaptop = () => !matchMedia("(pointer: coarse)").matches;
 /** Reports whether code cannot be written on this page. A tablet that has opened the lab anyway has an editor. */
 const isPhone = () => !isLaptop() && document.querySelector<CodeEditor>("code-editor")?.readOnly !== false;
+/** The lab generates a paper about the student's own Raft, and then opens the quiz's page. */
+const quizPath = () => (progress().tests > 0 && isLaptop() && !hasBegunQuiz() ? "lab/#exam" : "lab/exam/");
 
 customElements.define("class-status", ClassStatus);
 enter(joinFromLink() ?? "");
@@ -141,9 +147,10 @@ function start(code: string): void {
   /** Applies the teacher's commands, if this page is visible. */
   const applyCommands = () => {
     if (document.hidden) return;
-    status.pause(contact() === "here" && getValue(member.said, "pause") === "on");
+    const mayCover = contact() === "here" && timeLeft(classTest(), classTime()) === 0;
+    status.pause(mayCover && getValue(member.said, "pause") === "on");
     const asked = getValue(member.said, "ask") || getValue(member.said, "answer");
-    status.showPoll(contact() === "here" ? asked : "", (lesson, guess) => {
+    status.showPoll(mayCover ? asked : "", (lesson, guess) => {
       // "I do not know" goes to the teacher but is not saved as progress, so the lesson still asks the question.
       if (guess !== unknownGuess) noteLesson(lesson, { guess });
       else if (member.setFact(`guess ${lesson}`, String(guess))) sendState();
@@ -155,7 +162,7 @@ function start(code: string): void {
   const follow = (where: string) => {
     const path = pathOf(where);
     status.closeLabNote();
-    if (where === "exam") location.assign(at(progress().tests > 0 && isLaptop() ? "lab/#exam" : "lab/exam/"));
+    if (where === "exam") location.assign(at(quizPath()));
     else if (where.startsWith("room ")) location.assign(at(`#${where.slice(5)}`));
     else if (isInLab(where) && !isLaptop() && !("lab" in window)) status.showLabNote(where, formatCode(code));
     else if (path) location.assign(at(path));
@@ -198,6 +205,7 @@ function start(code: string): void {
         if (!message) return;
         if (member.membership?.tells !== before) window.dispatchEvent(new Event(noted)); // the lab redraws its results
         teachers.add(from.incarnation);
+        collectExam();
         if (message.want) void showRun(message.want);
         if (message.load && !loading) {
           loading = true;
@@ -241,6 +249,7 @@ function start(code: string): void {
     },
   });
   for (const event of [noted, "storage", "pageshow"]) addEventListener(event, reportProgress);
+  setInterval(() => contact() === "here" && hasUnsentAnswers() && sendState(), resendInterval);
   document.addEventListener("visibilitychange", applyCommands);
   const noteTyping = () => {
     if (!("lab" in window)) return;

@@ -2,10 +2,10 @@
 //
 // A reading order for this folder:
 //
-//   facts.ts        the replicated data: a last-writer-wins map
+//   facts.ts        the replicated data: a map, and how each key merges; papers.ts picks the paper that counts
 //   member.ts       a student's state, and the messages; student.ts and class-status.ts connect it to a page
 //   enrollment.ts   joining and leaving, also on a shared computer
-//   roster.ts       the teacher's state; storage.ts saves it, and results.ts keeps quiz results
+//   roster.ts       the teacher's state; stored-class.ts merges it, storage.ts saves it, and results.ts has the quizzes
 //   classroom.ts    the teacher's connection; signaling.ts and broker.ts are transports, and crypto.ts encrypts
 //   course.ts       the lessons, gaps and parts to which a class can be sent
 //   board.ts        derives the students' rows; standing.ts how far they have come, and help.ts who needs help
@@ -112,15 +112,17 @@ function showNotice(words: string): void {
   noticeTimer = window.setTimeout(() => say(notice, ""), noticeDuration);
 }
 
-/** Returns what keeps the class from working at present, or "". */
+/** Returns a line for each thing that keeps the class from working at present. */
 function warningText(): string {
-  if (signalAddress() === "")
-    return "Classes need a signaling server, and this site has none. Run tabraft serve, and open /class/ there.";
-  if (!room.isStored)
-    return "This browser cannot store the class; perhaps the disk is full. Save it as a file before you leave.";
-  if (room.unreachable)
-    return "The signaling server is unreachable. Students can keep working while this page reconnects.";
-  return loadError;
+  const warnings = [
+    signalAddress() === "" &&
+      "Classes need a signaling server, and this site has none. Run tabraft serve, and open /class/ there.",
+    !room.isStored &&
+      "This browser cannot store the class; perhaps the disk is full. Save it as a file before you leave.",
+    room.unreachable && "The signaling server is unreachable. Students can keep working while this page reconnects.",
+    loadError,
+  ];
+  return warnings.filter(Boolean).join("\n");
 }
 
 /** Schedules one redraw for a batch of changes. */

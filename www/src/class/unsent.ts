@@ -10,10 +10,10 @@ import { Signaling } from "./signaling";
 export function deliverUnsent(code: string, teacherKey: Uint8Array, member: Member): void {
   const { token, teacher } = roomOf(code);
   const isTeacher = (peer: Peer) => peer.kind === "teacher" && peer.id === teacher;
-  for (const { secret, facts } of member.membership?.unsent ?? []) {
+  for (const { secret, facts, papers = {} } of member.membership?.unsent ?? []) {
     const { publicKey, secretKey } = keysOf(readKey(secret)),
       cipher = new Cipher(secretKey, teacherKey),
-      message: StudentMessage = { told: facts };
+      message: StudentMessage = { told: facts, papers };
     const send = () => signaling.send(teacher, () => withSender(publicKey, cipher.encrypt(message)));
     const signaling: Signaling = new Signaling(
       signalAddress(),

@@ -110,7 +110,7 @@ export interface Progress extends LabProgress {
   work: string;
   /** A Failure as JSON, or "". */
   failure: string;
-  /** The result of the class's latest exam: a Result as JSON (lab/exam/paper.ts), or "". */
+  /** The result of the class's latest exam: a Result as JSON (lab/exam/result.ts), or "". */
   exam: string;
 }
 

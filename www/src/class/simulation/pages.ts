@@ -48,6 +48,9 @@ export class TeacherPage {
     return studentsOf(this.#roster, this.#roster.present, Date.now(), this.#openedAt);
   }
 
+  /** This teacher has no other tab. */
+  refresh(): void {}
+
   broadcastValue(key: string): string {
     return getValue(this.#roster.said, key);
   }

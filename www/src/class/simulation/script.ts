@@ -3,6 +3,7 @@
 
 import { gapNumbers } from "./small-lab";
 import { lessonNumbers } from "./pages";
+import { random } from "./random";
 
 export const second = 1000;
 export const minute = 60 * second;
@@ -38,16 +39,6 @@ export interface StudentEvent {
   action: Action;
 }
 export type Script = readonly (TeacherEvent | StudentEvent)[];
-
-/** Returns a seeded generator of numbers in [0, 1), using mulberry32. */
-function random(seed: number): () => number {
-  return () => {
-    seed = (seed + 0x6d2b79f5) | 0;
-    let mixed = Math.imul(seed ^ (seed >>> 15), 1 | seed);
-    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
-    return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
-  };
-}
 
 export function drawScript(seed: number): Script {
   const chance = random(seed);

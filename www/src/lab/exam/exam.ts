@@ -14,9 +14,13 @@ import { storeForOffline } from "../../ui/offline";
 import { applyTheme } from "../../ui/theme";
 import { addPracticeTabs } from "../practice";
 import {
-  classTest,
+  answer,
   choose,
   chooseForSeat,
+  handIn,
+  isOpen,
+  isOver,
+  isSamePaper,
   storeExam,
   storedExam,
   newExam,
@@ -24,10 +28,11 @@ import {
   readQuestions,
   runNumbers,
   shuffled,
-  timeLeft,
   type ExamState,
 } from "./paper";
 import { printable, type Sheet } from "./print";
+import { liveTest } from "./quiz";
+import { QuizStatus } from "./quiz-status";
 
 applyTheme();
 customElements.define("tabraft-header", PageHeader);
@@ -40,14 +45,13 @@ class Exam {
   #trace = new Trace();
   #state = h("div");
   #steps = h("ol", { class: "steps", "aria-label": "Questions" });
-  #clock = h("p", { class: "clock", role: "timer" });
-  /** The clock is silent for screen readers, so this gives the time at first, when it is extended, and near its end. */
-  #timeNote = h("p", { class: "offscreen", role: "status" });
-  #lastLeft = Infinity;
+  #status = new QuizStatus();
   #panel = h("section", { class: "panel", "aria-label": "Question" });
   #print = h("div", { class: "print" });
   #index: number;
   #drawn = "";
+  /** True from going to another question until the next click in the panel. */
+  #hasJustMoved = false;
 
   constructor(public exam: ExamState) {
     this.#index = Math.max(0, exam.given.indexOf(null));
@@ -63,12 +67,14 @@ class Exam {
           h("h2", {}, "The servers now"),
           this.#state,
         ),
-        h("div", { class: "side" }, this.#steps, this.#clock, this.#timeNote, this.#panel),
+        h("div", { class: "side" }, this.#status.element, this.#steps, this.#panel, this.#status.unsent),
       ),
       this.#print,
     );
-    if (exam.test === "" || this.#timeLeft === 0) addPracticeTabs("exam");
+    if (!this.#isInQuiz) addPracticeTabs("exam");
     noteWork(""); // clear the activity, or the board would show the student as stuck in a lesson
+    for (const event of ["storage", "pageshow"]) addEventListener(event, () => this.#followOtherTabs());
+    this.#panel.addEventListener("click", (event) => this.#ignoreRepeat(event), { capture: true });
     setInterval(() => this.#tick(), 1000);
     this.#tick();
     this.#drawRun();
@@ -80,7 +86,29 @@ class Exam {
     say(document.querySelector("tabraft-header h1")!, "Quiz");
     document.title = "Quiz · tabraft";
     startAt(this.#panel.querySelector("h2")!);
-    this.#lastLeft = 0; // so that the next tick announces the time
+    this.#status.announceSoon();
+  }
+
+  /** The second half of a double click on Next would hit what has taken its place: a choice, or Hand in. */
+  #ignoreRepeat(event: MouseEvent): void {
+    const isNext = (event.target as Element).closest("[data-next]") !== null;
+    if (event.detail > 1 && this.#hasJustMoved && !isNext) event.stopPropagation();
+    else this.#hasJustMoved = false;
+  }
+
+  #followOtherTabs(): void {
+    const stored = storedExam();
+    if (stored && stored.at !== this.exam.at) this.#show(stored);
+  }
+
+  /** Shows the stored paper, which may be another one than before. */
+  #show(paper: ExamState): void {
+    const isNew = !isSamePaper(paper, this.exam);
+    this.exam = paper;
+    this.#status.draw(paper);
+    if (!isNew) return this.#draw();
+    this.#go(0);
+    if (paper.test !== "") this.#startQuiz();
   }
 
   /**
@@ -103,63 +131,43 @@ class Exam {
     return isOther ? `This is a different run: ${run}.` : `This is ${run}.`;
   }
 
-  /** The remaining time of a class test, in milliseconds. Practice has no limit. */
-  get #timeLeft(): number {
-    const { test } = this.exam,
-      now = classTest();
-    return test === "" ? Infinity : String(now?.at) === test ? timeLeft(now) : 0;
-  }
-
-  /** True once the solutions may be shown: after submitting and, in a class test, after the time is up. */
-  get #showsAllSolutions(): boolean {
-    return this.exam.done && (this.exam.test === "" || this.#timeLeft === 0);
+  /** True while the paper belongs to the class's live quiz. */
+  get #isInQuiz(): boolean {
+    return this.exam.test === String(liveTest()?.at);
   }
 
   /**
    * Reports whether the solution of a question may be shown. In practice mode, it is shown once the student answers.
    */
   #showsSolution(index: number): boolean {
-    return this.#showsAllSolutions || (this.exam.test === "" && this.exam.given[index] !== null);
+    return isOver(this.exam) || (this.exam.test === "" && this.exam.given[index] !== null);
   }
 
   #tick(): void {
-    const left = this.#timeLeft,
-      seconds = Math.ceil(left / 1000);
-    const clock = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
-    say(this.#clock, this.exam.test === "" ? "" : left > 0 ? `${clock} left` : "The time is up.");
-    this.#announceTime(left);
-    if (left === 0 && !this.exam.done) this.#handIn();
+    this.#status.draw(this.exam);
     if (this.#drawn === "") this.#draw();
     else if (this.#drawn !== this.#phase) this.#showOutcome();
   }
 
-  #announceTime(left: number): void {
-    const minute = 60_000;
-    if (left === 0) say(this.#timeNote, "The time is up.");
-    else if (left <= minute) say(this.#timeNote, "Less than a minute is left.");
-    else if (left > this.#lastLeft + minute) say(this.#timeNote, `Now ${Math.round(left / minute)} minutes are left.`);
-    this.#lastLeft = left;
-  }
-
   get #phase(): string {
-    return `${this.exam.done} ${this.#showsAllSolutions}`;
+    return [isOpen(this.exam), isOver(this.exam), this.#isInQuiz].join();
   }
 
   /** Redraws the panel, which removes the control that has the focus, and moves the focus to the result. */
   #showOutcome(): void {
     this.#draw();
-    this.#panel.querySelector<HTMLElement>(".sum, .handed-in")?.focus();
+    this.#panel.querySelector<HTMLElement>(isOpen(this.exam) ? "h2" : ".sum, .handed-in")?.focus();
   }
 
   #handIn(): void {
-    this.exam.done = true;
-    storeExam(this.exam);
+    this.#show(handIn(this.exam));
     this.#showOutcome();
   }
 
   #draw(): void {
     this.#drawn = this.#phase;
-    const { questions, given, done } = this.exam,
+    const { questions, given } = this.exam,
+      done = !isOpen(this.exam),
       question = questions[this.#index]!,
       solved = this.#showsSolution(this.#index);
     const verdict = given[this.#index] === null ? "" : given[this.#index] === question.right ? "Correct." : "Wrong.";
@@ -178,7 +186,7 @@ class Exam {
       }),
     );
     this.#panel.replaceChildren(
-      ...(this.#showsAllSolutions ? [h("p", { class: "sum", tabindex: -1 }, this.#score)] : []),
+      ...(isOver(this.exam) ? [h("p", { class: "sum", tabindex: -1 }, this.#score)] : []),
       ...(this.#index === 0 && !done ? [h("p", { class: "intro" }, introduction)] : []),
       h("p", { class: "soft" }, this.#runLabel, ...this.#ownQuestions()),
       h("h2", { tabindex: -1 }, question.text),
@@ -217,52 +225,49 @@ class Exam {
   }
 
   #actions(): HTMLElement[] {
-    const { done, given } = this.exam,
+    const { test, given } = this.exam,
+      done = !isOpen(this.exam),
       last = this.#index === given.length - 1;
     const next = button("Next", () => this.#go(this.#index + 1), {
       class: given[this.#index] === null && !done ? "" : "primary",
+      "data-next": true,
     });
     const open = given.filter((one) => one === null).length;
     if (!done) {
-      const label = this.exam.test === "" ? "Show all solutions" : "Hand in",
-        handIn = button(label, () => this.#handIn(), { class: open === 0 ? "primary" : "" });
+      const label = test === "" ? "Show all solutions" : "Hand in";
+      const finish = button(label, () => this.#handIn(), { class: open === 0 ? "primary" : "" });
+      finish.disabled = test !== "" && open === given.length;
       return [
         ...(last ? [] : [next]),
-        ...(last || open === 0 ? [handIn] : []),
+        ...(last || open === 0 ? [finish] : []),
         ...(open > 0 && last ? [h("span", { class: "soft" }, `${open} unanswered`)] : []),
       ];
     }
-    if (!this.#showsAllSolutions) {
-      const unsent = h("b", { class: "unsent" }, " Your teacher cannot be reached now, so keep this page open.");
-      const text = "Handed in. The solutions appear when the time is up.";
-      return [h("p", { class: "handed-in", tabindex: -1 }, text, unsent)];
+    const again = button("New questions", () => void this.#loadNewExam(), { class: last ? "primary" : "" });
+    if (!isOver(this.exam)) {
+      const state = this.exam.done ? "Handed in." : "Your answers are kept.";
+      const text = `${state} The solutions appear when your teacher ends the quiz.`;
+      return [h("p", { class: "handed-in", tabindex: -1 }, text), ...(this.#isInQuiz ? [] : [again])];
     }
-    return [
-      ...(last ? [] : [next]),
-      button("New questions", () => void this.#loadNewExam(), { class: last ? "primary" : "" }),
-      button("Print", () => this.#printAll()),
-    ];
+    return [...(last ? [] : [next]), again, button("Print", () => this.#printAll())];
   }
 
   #go(place: number): void {
     this.#index = place;
+    this.#hasJustMoved = true;
     this.#draw();
     this.#drawRun();
     this.#panel.querySelector("h2")!.focus();
   }
 
   #choose(choice: number): void {
-    this.exam.given[this.#index] = choice;
-    this.exam.done = this.exam.test === "" && !this.exam.given.includes(null);
-    storeExam(this.exam);
-    this.#draw();
-    this.#panel.querySelector<HTMLElement>(".why, [aria-pressed=true]:enabled")!.focus();
+    this.#show(answer(this.exam, this.#index, choice));
+    this.#panel.querySelector<HTMLElement>(".why, [aria-pressed=true]:enabled, .handed-in")?.focus();
   }
 
   async #loadNewExam(): Promise<void> {
     if (this.exam.own) return location.assign(at("lab/#exam"));
-    this.exam = await referenceExam();
-    this.#go(0);
+    this.#show(await referenceExam());
   }
 
   #printAll(): void {
@@ -275,15 +280,13 @@ class Exam {
 async function referenceExam(): Promise<ExamState> {
   const { content } = document.querySelector<HTMLMetaElement>("meta[name=exam]")!;
   const pool = readQuestions(await (await fetch(content)).json(), maxPool);
-  const test = classTest();
-  const questions =
-    test && timeLeft(test) > 0 ? chooseForSeat(pool, membership().seat ?? 0, test) : choose(pool, Math.random);
+  const test = liveTest();
+  const questions = test ? chooseForSeat(pool, membership().seat ?? 0, test) : choose(pool, Math.random);
   const paper = newExam(
     questions.map((question) => shuffled(question, Math.random)),
     false,
   );
-  storeExam(paper);
-  return paper;
+  return storeExam(paper);
 }
 
 async function main(): Promise<void> {
@@ -296,8 +299,8 @@ async function main(): Promise<void> {
     return;
   }
   const kept = storedExam(),
-    test = classTest();
-  const isOld = location.hash === "#new" || (timeLeft(test) > 0 && kept?.test !== String(test!.at));
+    test = liveTest();
+  const isOld = location.hash === "#new" || (test !== undefined && kept?.test !== String(test.at));
   if (isOld) history.replaceState(null, "", location.pathname);
   new Exam(kept && !isOld ? kept : await referenceExam());
 }

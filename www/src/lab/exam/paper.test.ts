@@ -5,14 +5,14 @@ import {
   choose,
   chooseForSeat,
   readQuestions,
-  readResult,
-  readTest,
   resultOf,
   runNumbers,
   shuffled,
   storedExam,
   type Question,
 } from "./paper";
+import { readTest } from "./quiz";
+import { readResult } from "./result";
 
 const timeline = { servers: [], events: [], end: 0 };
 const question = (kind: string, text: string): Question => ({

@@ -1,9 +1,13 @@
 // One student's exam: the questions, the answers given, and their storage. It does not touch the DOM.
+//
+// All tabs of a browser share one paper. Each change is made to the stored paper, and not to a tab's copy.
 
 import { membership } from "../../class/entry";
 import { forget, remember, remembered } from "../../client/web-storage";
-import { noteExam } from "../../ui/progress";
+import { noteExam, progress } from "../../ui/progress";
 import type { Timeline } from "../../pictures/timeline";
+import { classTest, classTime, hasEnded, liveTest, timeLeft, type ClassTest } from "./quiz";
+import { countAnswers, isHandedIn, readResult, type Result } from "./result";
 
 /** The JSON of exam.Question in raft/lab/harness/exam. */
 export interface Question {
@@ -25,20 +29,8 @@ export interface ExamState {
   /** The chosen answers, by question. */
   given: (number | null)[];
   done: boolean;
-}
-
-/** The start and end of a class test, by the teacher's clock. */
-export interface ClassTest {
-  at: number;
-  ends: number;
-}
-
-/** The result that the teacher receives: which kinds of questions were answered correctly, and which were skipped. */
-export interface Result {
-  test: string;
-  done: boolean;
-  right: Record<string, boolean>;
-  open?: string[];
+  /** See Result.at. */
+  at?: number;
 }
 
 const key = "tabraft.exam";
@@ -120,30 +112,10 @@ export function runNumbers(questions: readonly Question[]): number[] {
   });
 }
 
-/** Returns the class's current or most recent test. */
-export function classTest(): ClassTest | undefined {
-  return readTest(membership().exam ?? "");
-}
-
-export function readTest(text: string): ClassTest | undefined {
-  try {
-    const { at, ends } = JSON.parse(text) as ClassTest;
-    return Number.isSafeInteger(at) && Number.isSafeInteger(ends) ? { at, ends } : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-/** Returns the remaining time of a class test in milliseconds, by the teacher's clock. */
-export function timeLeft(test: ClassTest | undefined): number {
-  return test ? Math.max(0, test.ends - Date.now() - (membership().ahead ?? 0)) : 0;
-}
-
-/** Returns a new exam, which belongs to the running class test if there is one. */
+/** Returns a new exam, which belongs to the class's quiz if one is live. */
 export function newExam(questions: Question[], own: boolean): ExamState {
-  const test = classTest();
   return {
-    test: test && timeLeft(test) > 0 ? String(test.at) : "",
+    test: String(liveTest()?.at ?? ""),
     own,
     questions,
     given: questions.map(() => null),
@@ -163,35 +135,100 @@ export function storedExam(): ExamState | undefined {
   }
 }
 
-/** Stores an exam so that it survives a reload, and reports a class test's result to the teacher. */
-export function storeExam(paper: ExamState): void {
+/** Reports whether the stored paper belongs to the live quiz, and has an answer. */
+export function hasBegunQuiz(): boolean {
+  const paper = storedExam();
+  return paper?.test === String(liveTest()?.at) && paper.given.some((choice) => choice !== null);
+}
+
+/** Stores a new exam, unless the student has begun the live quiz. Returns the exam that is stored then. */
+export function storeExam(paper: ExamState): ExamState {
+  return hasBegunQuiz() ? storedExam()! : write(paper);
+}
+
+/** Records an answer on the paper that a tab shows, if that is still open. Returns the stored paper. */
+export function answer(shown: ExamState, index: number, choice: number): ExamState {
+  return change(shown, (paper) => {
+    const given = paper.given.map((old, i) => (i === index ? choice : old));
+    return { ...paper, given, done: paper.test === "" && !given.includes(null) };
+  });
+}
+
+/** Hands in the paper that a tab shows, if that is still open. Returns the stored paper. */
+export function handIn(shown: ExamState): ExamState {
+  return change(shown, (paper) => ({ ...paper, done: true }));
+}
+
+function change(shown: ExamState, edit: (paper: ExamState) => ExamState): ExamState {
+  const stored = storedExam() ?? shown;
+  return isSamePaper(stored, shown) && isOpen(stored) ? write(edit(stored)) : stored;
+}
+
+/** Stores a paper so that it survives a reload, and reports a quiz's result to the teacher. */
+function write(changed: ExamState): ExamState {
+  const paper = { ...changed, at: Math.max(classTime(), (changed.at ?? 0) + 1) };
   remember(key, JSON.stringify(paper));
   if (paper.test) noteExam(JSON.stringify(resultOf(paper)));
+  return paper;
+}
+
+/** Reports whether two exams differ at most in their answers. */
+export function isSamePaper(a: ExamState, b: ExamState): boolean {
+  const textOf = ({ test, questions }: ExamState) => JSON.stringify([test, readQuestions(questions)]);
+  return textOf(a) === textOf(b);
+}
+
+/** Returns the time that is left for a paper, in milliseconds. Practice has no limit. */
+export function timeFor({ test }: ExamState): number {
+  if (test === "") return Infinity;
+  const quiz = classTest();
+  return String(quiz?.at) === test ? timeLeft(quiz, classTime()) : 0;
+}
+
+/** Reports whether a paper takes answers. */
+export function isOpen(paper: ExamState): boolean {
+  return !paper.done && timeFor(paper) > 0;
+}
+
+/** Reports whether all solutions may be shown. For a quiz, the teacher must have ended it, or begun another. */
+export function isOver({ test, done }: Pick<ExamState, "test" | "done">): boolean {
+  if (test === "") return done;
+  const quiz = classTest();
+  return quiz !== undefined && (String(quiz.at) !== test || hasEnded(quiz, classTime()));
+}
+
+/** Submits the answers of a quiz that is over. From this the teacher learns that none of them is still on its way. */
+export function collectExam(): void {
+  const result = readResult(progress().exam);
+  if (!result || result.done || countAnswers(result) === 0 || !isOver(result)) return;
+  noteExam(JSON.stringify({ ...result, done: true, collected: true }));
+}
+
+/** Reports whether the teacher has yet to confirm this browser's answers in the class's latest quiz. */
+export function hasUnsentAnswers(): boolean {
+  const { facts, delivered } = membership();
+  const text = facts?.["exam"]?.[1] ?? "";
+  const result = readResult(text);
+  return text !== delivered && result?.test === String(classTest()?.at) && countAnswers(result) > 0;
+}
+
+/** Returns the student's paper from another device, if the teacher counts it in place of this one. */
+export function countedInstead(paper: ExamState): Result | undefined {
+  const counted = readResult(membership().counted ?? "");
+  if (counted?.test !== paper.test) return undefined;
+  const own = resultOf(paper);
+  const isEqual = JSON.stringify([own.right, own.open]) === JSON.stringify([counted.right, counted.open]);
+  // Any other difference may be due to an answer that is still on its way.
+  return !isEqual && (isHandedIn(counted) || countAnswers(counted) > countAnswers(own)) ? counted : undefined;
 }
 
 export function forgetExam(): void {
   forget(key);
 }
 
-export function resultOf({ test, done, questions, given }: ExamState): Result {
-  // When time runs out, every exam is marked done, but an exam without any answer does not count as submitted.
-  const isHandedIn = done && given.some((choice) => choice !== null);
+export function resultOf({ test, done, questions, given, at }: ExamState): Result {
+  const isSubmitted = done && given.some((choice) => choice !== null);
   const right = Object.fromEntries(questions.map((question, i) => [question.kind, given[i] === question.right]));
   const open = questions.filter((_, i) => given[i] === null).map(({ kind }) => kind);
-  return { test, done: isHandedIn, right, ...(open.length > 0 && { open }) };
-}
-
-export function readResult(text: string): Result | undefined {
-  if (text === "") return undefined; // the board asks for each row, and an exception is slow
-  try {
-    const { test, done, right, open } = JSON.parse(text) as Result;
-    return {
-      test: String(test),
-      done: done === true,
-      right: Object.fromEntries(Object.entries(right).map(([kind, is]) => [kind, is === true])),
-      ...(Array.isArray(open) && { open: open.map(String) }),
-    };
-  } catch {
-    return undefined;
-  }
+  return { test, done: isSubmitted, right, ...(open.length > 0 && { open }), ...(at !== undefined && { at }) };
 }

@@ -1,0 +1,69 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { markOf } from "../lab/exam/result";
+import { merge, type Facts } from "./facts";
+import { resultsOf } from "./results";
+import { random, shuffle } from "./simulation/random";
+
+const noon = 1.8e12;
+
+/** Returns a paper such as "+-..!": a correct answer, a wrong one, two open questions, and handed in. */
+function paper(text: string, at: number): Facts {
+  const kinds = [..."abcd"];
+  const right = Object.fromEntries(kinds.map((kind, i) => [kind, text[i] === "+"]));
+  const open = kinds.filter((_, i) => text[i] === ".");
+  return { ".exam 1": [at, JSON.stringify({ test: "1", done: text.endsWith("!"), right, open })] };
+}
+
+function marksOf(papers: readonly Facts[]): string {
+  const result = resultsOf(papers.reduce(merge, {}))["1"]!;
+  return [markOf(result), ...result.otherMarks].join(", ");
+}
+
+for (const [claim, history, marks] of [
+  ["a blank paper replaces nothing", "+++. ....", "3 of 4"],
+  ["a student may change an answer", "++.. +-..", "1 of 4"],
+  ["the first paper that is handed in is final", "+---! ++++!", "1 of 4, 4 of 4"],
+  ["that holds with open questions, too", "+...! +++. ++++", "1 of 4"],
+  ["handing in an emptier paper lowers no mark", "+++. +...!", "3 of 4, 1 of 4"],
+  ["the fuller paper can then be finished", "+++. +...! ++++ +++-!", "3 of 4, 1 of 4"],
+  ["a better paper that is handed in beats a fuller one", "+--- +++.!", "3 of 4"],
+] as const) {
+  test(`${claim}, in any order of arrival`, () => {
+    const papers = history.split(" ").map((text, i) => paper(text, noon + i));
+    const chance = random(1);
+    for (let n = 0; n < 50; n++) assert.equal(marksOf(shuffle(papers, chance)), marks);
+  });
+}
+
+test("a paper from a page that has not heard the teacher's clock is not taken for the first", () => {
+  assert.equal(marksOf([paper("++++!", noon), paper("+---!", 1)]), "4 of 4, 1 of 4");
+});
+
+test("a malformed record changes no mark", () => {
+  for (const text of ["", "null", "[]", '{"right":7}', '{"right":{},"done":true,"others":[null,7],"reached":["x"]}'])
+    assert.equal(marksOf([paper("+++.", noon), { ".exam 1": [noon + 1, text] }]), "3 of 4");
+});
+
+test("merging is commutative, associative and idempotent for each kind of key", () => {
+  const chance = random(1);
+  const pick = <T>(...all: T[]): T => all[Math.floor(chance() * all.length)]!;
+  const time = () => pick(1, noon, noon + 1, noon + 2, noon + 3);
+  const draw = (): Facts => ({
+    ...paper([1, 2, 3, 4].map(() => pick("+", "-", ".")).join("") + pick("", "!"), time()),
+    exam: [time(), JSON.stringify({ at: pick(1, 2), ends: pick(3, 4), ended: pick(true, false, undefined) })],
+    exams: [time(), pick("1", "2 3", "1 4")],
+    "part E": [time(), pick("", "9", "23")],
+    "lesson 1": [time(), pick("", "done")],
+    ".named Ann": [time(), ""],
+    name: [time(), pick("Ann", "Bob")],
+  });
+  for (let n = 0; n < 300; n++) {
+    const copies = Array.from({ length: 8 }, draw);
+    const whole = copies.reduce(merge, {});
+    const mixed = shuffle(copies, chance);
+    assert.deepEqual(merge(mixed.slice(0, 5).reduce(merge, {}), mixed.slice(3).reduce(merge, {})), whole);
+    assert.equal(copies.reduce(merge, whole), whole);
+  }
+});

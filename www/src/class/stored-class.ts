@@ -1,0 +1,86 @@
+// A class as the teacher keeps it, and the one function that merges anything into it.
+
+import { ownValue } from "../ui/own";
+import { getValue, merge, type Facts } from "./facts";
+import { claimName, nameOf } from "./labels";
+import { findQuizzes, isResult, quizzesOf, withResultArchived } from "./results";
+
+/**
+ * The teacher's facts about each student, by id. They have these keys in addition to studentKeys:
+ *
+ *   .came     when the first message arrived, or the first one after a long absence
+ *   .seen     when the student's last page disconnected; "gone" unless that was due to the teacher's connection
+ *   .same     the id of the row into which this one was merged
+ *   .exam N   the papers of the quiz that started at N: see results.ts
+ *   .named X  when the student first had the name X: see labels.ts
+ *   .phone    "yes" if all of the student's open pages, or the last one, are on phones
+ *   .out      "yes" if the teacher has removed the student
+ */
+export type People = Readonly<Record<string, Facts>>;
+
+/** A class, or any part of it. `said` has the teacherKeys. */
+export interface ClassState {
+  said: Facts;
+  people: People;
+}
+
+/** A class as it is stored in the teacher's browser or in a file. */
+export interface StoredClass extends ClassState {
+  /** The teacher's private key, which decrypts the students' messages. */
+  secret: string;
+}
+
+/** The maximum number of students. */
+export const maxStudents = 500;
+
+/**
+ * Merges a student's message, a command, another tab's storage or a saved file into a class. `more` may come from any
+ * version. `state` is empty, or a result of this function.
+ */
+export function mergeClass(state: ClassState, more: ClassState): ClassState {
+  let said = merge(state.said, more.said);
+  const found = findQuizzes(more);
+  if (found.length > 0) said = merge(said, { exams: [1, found.join(" ")] });
+  const quizzes = quizzesOf({ said });
+
+  const people = { ...state.people };
+  // A result may have arrived before this copy knew of its quiz.
+  if (said["exams"] !== state.said["exams"]) {
+    for (const [id, facts] of Object.entries(people)) people[id] = withResultArchived(facts, quizzes);
+  }
+  const ids = Object.keys(more.people);
+  for (const id of ids) {
+    const known = people[id];
+    const facts = withResultArchived(more.people[id]!, quizzes);
+    // Otherwise each student whom a full class has evicted would return from its storage.
+    if (!known && isEvictable(facts) && Object.keys(people).length >= maxStudents) continue;
+    people[id] = known ? merge(known, facts) : facts;
+  }
+  claimOldNames(people, ids);
+  return { said, people };
+}
+
+/** Earlier versions recorded no names, and numbered the namesakes on the board by their ids. Their labels stay. */
+function claimOldNames(people: Record<string, Facts>, ids: readonly string[]): void {
+  const isHidden = (id: string) => getValue(people[id]!, ".out") === "yes" || rowOf(people, id) !== id;
+  const sorted = ids.filter((id) => people[id]).sort();
+  for (const id of [...sorted.filter((one) => !isHidden(one)), ...sorted.filter(isHidden)])
+    people[id] = merge(people[id]!, claimName(people, id, nameOf(id, people[id]!), 0));
+}
+
+/** Reports whether a full class may forget a student: one who was removed, or has achieved nothing. */
+export function isEvictable(facts: Facts): boolean {
+  const isAchievement = (key: string) => /^(?:lesson|gap|test|part) /.test(key) || isResult(key);
+  return getValue(facts, ".out") === "yes" || !Object.keys(facts).some(isAchievement);
+}
+
+/** Returns the id of the row into which a student was merged. If two copies of a class merged rows in opposite
+ * directions, the smallest id in the cycle wins. */
+export function rowOf(people: People, id: string): string {
+  const way: string[] = [];
+  for (let at = id; ; at = getValue(people[at]!, ".same")) {
+    if (way.includes(at)) return way.slice(way.indexOf(at)).sort()[0]!;
+    if (!ownValue(people, getValue(people[at] ?? {}, ".same"))) return at;
+    way.push(at);
+  }
+}

@@ -1,0 +1,61 @@
+// What a student needs to know during a quiz, apart from the questions: the time, and what the teacher has received.
+
+import { h, say } from "../../ui/dom";
+import { count } from "../../ui/labels";
+import { countedInstead, hasUnsentAnswers, isOver, timeFor, type ExamState } from "./paper";
+import { countAnswers, isHandedIn, markOf } from "./result";
+
+/** How long the teacher's confirmation may take before the student is warned, in milliseconds. */
+const confirmationTimeout = 1500;
+const unsentText = "Your latest answers have not reached your teacher, so keep this page open.";
+
+export class QuizStatus {
+  #clock = h("p", { class: "clock", role: "timer" });
+  /** The clock is silent for screen readers, so this gives the time at first, when it is extended, and near its end. */
+  #timeNote = h("p", { class: "offscreen", role: "status" });
+  #elsewhere = h("p", { class: "elsewhere", role: "status" });
+  #lastLeft = Infinity;
+  #unsentSince = Infinity;
+  readonly element = h("div", {}, this.#clock, this.#timeNote, this.#elsewhere);
+  readonly unsent = h("p", { class: "unsent", role: "status" });
+
+  draw(paper: ExamState): void {
+    say(this.#clock, clockText(paper));
+    this.#announceTime(timeFor(paper));
+    say(this.#elsewhere, elsewhereText(paper));
+    const now = performance.now();
+    this.#unsentSince = hasUnsentAnswers() ? Math.min(this.#unsentSince, now) : Infinity;
+    say(this.unsent, now - this.#unsentSince > confirmationTimeout ? unsentText : "");
+  }
+
+  /** Makes the next redraw announce the time. */
+  announceSoon(): void {
+    this.#lastLeft = 0;
+  }
+
+  #announceTime(left: number): void {
+    const minute = 60_000;
+    if (left === Infinity) say(this.#timeNote, "");
+    else if (left === 0) say(this.#timeNote, "The time is up.");
+    else if (left <= minute) say(this.#timeNote, "Less than a minute is left.");
+    else if (left > this.#lastLeft + minute) say(this.#timeNote, `Now ${Math.round(left / minute)} minutes are left.`);
+    this.#lastLeft = left;
+  }
+}
+
+function clockText(paper: ExamState): string {
+  if (paper.test === "") return "";
+  if (isOver(paper)) return "Quiz: ended";
+  const seconds = Math.ceil(timeFor(paper) / 1000);
+  if (seconds === 0) return "Quiz: the time is up";
+  return `Quiz: ${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")} left`;
+}
+
+function elsewhereText(paper: ExamState): string {
+  const other = countedInstead(paper);
+  if (!other) return "";
+  if (isOver(paper)) return `Your paper from another device counts, with ${markOf(other)} correct.`;
+  if (isHandedIn(other)) return "You have handed in a paper on another device. That one counts.";
+  const answers = count(countAnswers(other), "answer");
+  return `Your paper on another device has ${answers}. It counts while this one has fewer.`;
+}

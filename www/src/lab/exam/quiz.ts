@@ -1,0 +1,64 @@
+// The course of a class's quiz. Its clock only closes the papers, because a page that is offline may have missed an
+// extension. The teacher ends the quiz, and that reveals the solutions.
+
+import { membership } from "../../class/entry";
+
+/** A quiz. Its times are by the teacher's clock. */
+export interface ClassTest {
+  /** The start, which identifies the quiz. */
+  at: number;
+  /** When the papers close. */
+  ends: number;
+  /** Whether the teacher has ended it. The quizzes of earlier versions lack this field, and end by the clock. */
+  ended?: boolean;
+  /** Orders the quizzes in place of `at`, because the teacher's clock may have been set back between them. */
+  order?: number;
+}
+
+/** A quiz occupies the class for at most this many milliseconds after its time is up. */
+export const quizAftermath = 60 * 60_000;
+
+export function readTest(text: string): ClassTest | undefined {
+  if (text === "") return undefined; // an exception is slow
+  try {
+    const { at, ends, ended, order } = JSON.parse(text) as Required<ClassTest>;
+    if (!Number.isSafeInteger(at) || !Number.isSafeInteger(ends)) return undefined;
+    return { at, ends, ...(typeof ended === "boolean" && { ended }), ...(Number.isSafeInteger(order) && { order }) };
+  } catch {
+    return undefined;
+  }
+}
+
+export function orderOf(test: ClassTest | undefined): number {
+  return test?.order ?? test?.at ?? 0;
+}
+
+/** Returns the time for answers that remains, in milliseconds. */
+export function timeLeft(test: ClassTest | undefined, now: number): number {
+  return test && !test.ended ? Math.max(0, test.ends - now) : 0;
+}
+
+export function hasEnded(test: ClassTest, now: number): boolean {
+  return test.ended ?? now >= test.ends;
+}
+
+/** Reports whether a quiz is running, or can still be extended. */
+export function isLive(test: ClassTest | undefined, now: number): boolean {
+  return test !== undefined && !hasEnded(test, now) && now < test.ends + quizAftermath;
+}
+
+/** Returns the current or most recent quiz of this student's class. */
+export function classTest(): ClassTest | undefined {
+  return readTest(membership().exam ?? "");
+}
+
+/** Returns the time by the clock of this student's teacher. */
+export function classTime(): number {
+  return Date.now() + (membership().ahead ?? 0);
+}
+
+/** Returns the quiz of this student's class while it is live. */
+export function liveTest(): ClassTest | undefined {
+  const test = classTest();
+  return isLive(test, classTime()) ? test : undefined;
+}

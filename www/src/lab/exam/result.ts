@@ -1,0 +1,48 @@
+// What the teacher learns of a student's paper.
+
+/** One version of a paper: which kinds of questions were answered correctly, and which were skipped. */
+export interface Result {
+  test: string;
+  /** True once the paper is submitted: handed in by the student, or collected. */
+  done: boolean;
+  right: Record<string, boolean>;
+  open?: string[];
+  /** True if the quiz has ended before the student handed the paper in. */
+  collected?: boolean;
+  /** When the student last changed the paper, by the teacher's clock. Earlier versions do not say. */
+  at?: number;
+}
+
+export function readResult(text: string): Result | undefined {
+  if (text === "") return undefined; // the board asks for each row, and an exception is slow
+  try {
+    const { test, done, right, open, collected, at } = JSON.parse(text) as Required<Result>;
+    return {
+      test: String(test),
+      done: done === true,
+      right: Object.fromEntries(Object.entries(right).map(([kind, is]) => [kind, is === true])),
+      ...(Array.isArray(open) && { open: open.map(String) }),
+      ...(collected === true && { collected }),
+      ...(Number.isSafeInteger(at) && { at }),
+    };
+  } catch {
+    return undefined;
+  }
+}
+
+export function countCorrect({ right }: Result): number {
+  return Object.values(right).filter((is) => is).length;
+}
+
+export function countAnswers({ right, open = [] }: Result): number {
+  return Object.keys(right).filter((kind) => !open.includes(kind)).length;
+}
+
+/** Returns the mark: "7 of 8". */
+export function markOf(result: Result): string {
+  return `${countCorrect(result)} of ${Object.keys(result.right).length}`;
+}
+
+export function isHandedIn(result: Result): boolean {
+  return result.done && !result.collected && countAnswers(result) > 0;
+}
