@@ -13,12 +13,17 @@ export class Browser {
   versions: Version[] = [];
 
   /** `skew` is the error of the computer's clock, in milliseconds. */
-  constructor(readonly skew = 0) {}
+  constructor(public skew = 0) {}
 }
 
 /** One load of a page. It is also that page's `window`. */
 export class Page extends EventTarget {
-  readonly document = Object.assign(new EventTarget(), { hidden: false, createElement: newElement });
+  readonly document = Object.assign(new EventTarget(), {
+    hidden: false,
+    createElement: newElement,
+    // The models look up only the address of the signaling server.
+    querySelector: () => ({ content: "signal" }),
+  });
   readonly setTimeout = setTimeout;
   isOpen = true;
 
@@ -53,6 +58,17 @@ export function later(page: Page, delay: number, run: () => unknown): Task {
   return task;
 }
 
+/** Runs a function in a page at once. */
+export function inPage<T>(page: Page, run: () => T): T {
+  const outer = current;
+  current = page;
+  try {
+    return run();
+  } finally {
+    current = outer;
+  }
+}
+
 /** Advances the time. Each task's promises settle before the next task begins, so that they see their own page. */
 export async function runUntil(end: number): Promise<void> {
   while (due.length > 0 && due.at(-1)!.at <= end) {
@@ -79,9 +95,10 @@ export function startBrowsers(): void {
   Object.assign(globalThis, {
     setTimeout: (run: () => void, delay = 0) => later(current, delay, run),
     clearTimeout: (task?: Task) => task && (task.run = undefined),
-    // Only a run's watchdog has an interval. A real one would outlive a page that closes, and keep Node running.
+    // No simulation needs an interval. A real one would outlive a page that closes, and keep Node running.
     setInterval: () => undefined,
-    location: { search: "" },
+    location: { search: "", href: "http://localhost/" },
+    addEventListener: (type: string, listener: EventListener) => current.addEventListener(type, listener),
     BroadcastChannel: class {
       postMessage() {}
       close() {}
@@ -91,6 +108,7 @@ export function startBrowsers(): void {
   });
   setMaxListeners(0); // browsers have no such limit
   Date.now = () => epoch + now + current.browser.skew;
+  performance.now = () => now;
   Object.assign(WorkStore.prototype, storeInMemory);
 }
 

@@ -1,0 +1,294 @@
+// Scripts of what goes wrong in a lecture. simulation/marks.test.ts tries other orders.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { countedInstead, hasUnsentAnswers, isOpen, isOver, resultOf } from "../lab/exam/paper";
+import { noteWork } from "../ui/progress";
+import type { Activities } from "./activities";
+import { maxQuizzes } from "./facts";
+import { isStuck } from "./help";
+import { destinationOf } from "./member";
+import { emptyClass, identities, Lecture, StudentTab, TeacherTab } from "./simulation/lecture";
+import { writeClass } from "./storage";
+
+const minute = 60_000;
+const week = 7 * 24 * 60 * minute;
+
+/** Returns a class that students with these names have joined, in this order. */
+function classOf(...names: string[]) {
+  const lecture = new Lecture();
+  const teacher = new TeacherTab(lecture);
+  const students = names.map((name, i) => {
+    const student = new StudentTab(lecture, identities[i]!);
+    lecture.deliverAll();
+    student.rename(name);
+    lecture.deliverAll();
+    return student;
+  });
+  /** Lets a second pass before an action of the teacher's, and delivers all messages before and after it. */
+  const teach = async (action: (activities: Activities) => unknown, tab = teacher) => {
+    lecture.deliverAll();
+    await lecture.wait(1000);
+    tab.run(() => action(tab.activities));
+    lecture.deliverAll();
+  };
+  const reconnect = (student: StudentTab) => {
+    student.isOnline = true;
+    student.send();
+    lecture.deliverAll();
+  };
+  return { lecture, teacher, teach, reconnect, students, ann: students[0]!, bob: students[1]! };
+}
+
+const start = (activities: Activities) => activities.startQuiz();
+const extend = (activities: Activities) => activities.extendQuiz();
+const end = (activities: Activities) => activities.endQuiz();
+const stateOf = (tab: StudentTab) =>
+  tab.run(({ paper }) => (isOver(paper!) ? "solutions" : isOpen(paper!) ? "open" : "closed"));
+const projected = (tab: TeacherTab) => tab.run(({ activities }) => activities.projectorState("", ""));
+
+test("a phone's clock only closes its paper, which an extension reopens", async () => {
+  const { lecture, teacher, teach, reconnect, ann } = classOf("Ann");
+  await teach(start);
+  ann.answer(3);
+  ann.isOnline = false;
+  await teach(extend);
+  await lecture.wait(11 * minute);
+  ann.answer(8);
+  assert.equal(stateOf(ann), "closed");
+  reconnect(ann);
+  assert.deepEqual([stateOf(ann), teacher.marks], ["open", ["Ann: 3?"]]);
+
+  await lecture.wait(20 * minute);
+  assert.equal(stateOf(ann), "closed");
+  await teach(extend);
+  assert.equal(
+    teacher.run(({ activities }) => activities.timeLeft),
+    5 * minute,
+  );
+  ann.answer(8);
+  await teach(end);
+  await teach(extend);
+  assert.deepEqual([stateOf(ann), teacher.marks], ["solutions", ["Ann: 8"]]);
+});
+
+test("answers are unsent, and their paper is not submitted, until the teacher has them", async () => {
+  const { lecture, teacher, teach, reconnect, ann } = classOf("Ann");
+  await teach(start);
+  ann.answer(2);
+  lecture.deliverAll();
+  assert.equal(ann.run(hasUnsentAnswers), false);
+  ann.answer(8);
+  ann.handIn();
+  lecture.inFlight.length = 0;
+  await teach(end); // this message arrives, but confirms nothing
+  assert.deepEqual([ann.run(hasUnsentAnswers), teacher.marks], [true, ["Ann: 2?"]]);
+  await teach(start);
+  reconnect(ann);
+  assert.deepEqual([ann.run(hasUnsentAnswers), teacher.marks], [false, ["Ann: 8 0?"]]);
+});
+
+test("tabs share a paper, while a second device gets a blank one and learns which one counts", async () => {
+  const { lecture, teacher, teach, ann } = classOf("Ann");
+  await teach(start);
+  const tab = new StudentTab(lecture, ann.identity, ann.browser);
+  ann.answer(6);
+  tab.answerOne(6);
+  ann.takeNewPaper();
+  ann.handIn();
+  const laptop = new StudentTab(lecture, ann.identity);
+  await teach(extend);
+  assert.deepEqual(laptop.paper!.given, Array(8).fill(null));
+  assert.deepEqual(
+    [ann, laptop].map((one) => one.run(() => countedInstead(one.paper!)?.open)),
+    [undefined, ["h"]],
+  );
+  laptop.answer(8);
+  laptop.handIn();
+  await teach(end);
+  assert.deepEqual(teacher.marks, ["Ann: 7"]);
+});
+
+test("ending a quiz starts none, and a second tab neither doubles nor reopens it", async () => {
+  const { lecture, teacher, teach, ann } = classOf("Ann");
+  const frozen = new TeacherTab(lecture, teacher.browser);
+  await teach(end);
+  await teach(start);
+  await teach(start, frozen);
+  await lecture.wait(10 * minute);
+  await teach(end);
+  await teach(end);
+  await teach(extend, frozen);
+  assert.deepEqual([frozen.room.quizzes.length, frozen.activities.quiz?.ended, stateOf(ann)], [1, true, "solutions"]);
+  await teach(start);
+  frozen.notifyStored();
+  assert.equal(frozen.room.quizzes.length, 2);
+});
+
+test("a class with the most quizzes refuses another, and forgets none", async () => {
+  const { teacher, teach } = classOf();
+  const outcomes: string[] = [];
+  teacher.activities.outcome.on((text) => outcomes.push(text));
+  for (let n = 0; n < maxQuizzes; n++) for (const action of [start, end]) await teach(action);
+  const { quizzes } = teacher.room;
+  await teach(start);
+  teacher.reload();
+  assert.deepEqual([quizzes.length, teacher.room.quizzes], [maxQuizzes, quizzes]);
+  assert.match(outcomes.at(-1)!, /Start a new class/);
+});
+
+test("a quiz cannot be paused, and one that the teacher forgets to end does not hold up the next week", async () => {
+  const { lecture, teacher, teach, ann } = classOf("Ann");
+  await teach(start);
+  await teach((activities) => activities.togglePause());
+  assert.equal(teacher.activities.paused, false);
+  await lecture.wait(week);
+  assert.deepEqual([teacher.run(({ activities }) => activities.isAtQuiz), stateOf(ann)], [false, "closed"]);
+  await teach((activities) => activities.sendTo("gap 1"));
+  assert.equal(stateOf(ann), "solutions");
+});
+
+test("the projector has a quiz's totals until the class moves on, but never those of one paper", async () => {
+  const { teacher, teach, ann, bob } = classOf("Ann", "Bob");
+  await teach(start);
+  ann.answer(2);
+  bob.answer(1);
+  await teach(extend);
+  assert.equal(projected(teacher).review, undefined);
+  await teach(end);
+  const totals = projected(teacher).review!.map(({ text, done, of }) => `${text} ${done}/${of}`);
+  assert.deepEqual(totals.slice(0, 3), ["a 2/2", "b 1/2", "c 0/2"]);
+  assert.doesNotMatch(JSON.stringify(projected(teacher)), /Ann|Bob/);
+  await teach(({ room }) => room.remove(bob.identity.id, true));
+  assert.equal(projected(teacher).review, undefined);
+  await teach(({ room }) => room.remove(bob.identity.id, false));
+  await teach((activities) => activities.sendTo("lesson 2"));
+  assert.equal(projected(teacher).review, undefined);
+});
+
+test("students who leave an ended quiz on their own have moved on, too", async () => {
+  const { lecture, teacher, teach, ann } = classOf("Ann");
+  for (const action of [start, end]) await teach(action);
+  const isAtQuiz = () => teacher.run(({ activities }) => activities.isAtQuiz);
+  assert.equal(isAtQuiz(), true);
+  ann.run(() => noteWork("gap 1"));
+  lecture.deliverAll();
+  assert.equal(isAtQuiz(), false);
+});
+
+test("a merge of two rows changes no device, and can be undone", async () => {
+  const { teacher, teach, reconnect, students, ann, bob } = classOf("Ann", "Bob");
+  await teach(start);
+  ann.answer(8);
+  bob.answer(3);
+  await teach(end);
+  const devices = () => students.map((tab) => tab.run(({ member }) => member.message()));
+  const before = devices();
+  await teach(({ room }) => room.mergeRows(ann.identity.id, bob.identity.id));
+  students.forEach(reconnect);
+  assert.deepEqual([teacher.marks, devices()], [["Bob: 8"], before]);
+  await teach(({ room }) => room.rename(bob.identity.id, "Rob"));
+  const merged = teacher.saveFile();
+  await teach(({ room }) => room.separate(room.people[0]!.merged[0]!.id));
+  teacher.openFile(merged);
+  assert.deepEqual(teacher.marks, ["Ann: 8", "Rob: 3"]);
+});
+
+test("a namesake's label passes to nobody else", async () => {
+  const { teacher, teach, students, ann, bob } = classOf("Ann", "Wei", "Wei");
+  const labels = () => students.map(({ identity }) => teacher.room.people.find(({ id }) => id === identity.id)?.name);
+  ann.rename("Wei");
+  await teach(() => teacher.reload());
+  assert.deepEqual(labels(), ["Wei 3", "Wei", "Wei 2"]);
+  await teach(({ room }) => room.remove(bob.identity.id, true));
+  assert.deepEqual(labels(), ["Wei 3", undefined, "Wei 2"]);
+  await teach(({ room }) => room.rename(students[2]!.identity.id, "Cleo"));
+  assert.deepEqual(labels(), ["Wei 3", undefined, "Cleo"]);
+});
+
+test("a clock that was a week ahead leaves commands, quizzes, the limit on help and the board working", async () => {
+  const { lecture, teacher, teach, ann } = classOf("Ann");
+  const command = () => ann.run(({ member }) => member.takeCommand());
+  teacher.browser.skew = week;
+  await teach((activities) => activities.setPlan([{ step: "result" }]));
+  await teach((activities) => activities.togglePause());
+  for (const action of [start, end]) await teach(action);
+  ann.run(() => noteWork("lesson 1"));
+  assert.equal(command(), "exam");
+
+  teacher.browser.skew = 0;
+  await teach(start);
+  ann.answer(8);
+  await teach(end);
+  assert.deepEqual(teacher.marks, ["Ann: 8 0?"]);
+  await teach((activities) => activities.sendTo("lesson 2"));
+  ann.run(() => noteWork("lesson 2"));
+  const late = new StudentTab(lecture, identities[1]!);
+  lecture.deliverAll();
+  assert.deepEqual(
+    [command(), late.run(({ member }) => member.membership?.tells)],
+    ["lesson 2", '[{"step":"result"}]'],
+  );
+
+  const view = () =>
+    teacher.run(({ room }) => [destinationOf(room.said, Date.now()), isStuck(room.people[0]!, [], Date.now())]);
+  assert.deepEqual(view(), ["lesson 2", false]);
+  await lecture.wait(61 * minute);
+  assert.deepEqual(view(), ["", true]);
+});
+
+test("a laptop with an older file takes back neither the limit on help nor the quiz", async () => {
+  const { lecture, teacher, teach, ann } = classOf("Ann");
+  for (const action of [start, end]) await teach(action);
+  const file = teacher.saveFile();
+  await teach((activities) => activities.setPlan([{ step: "result" }]));
+  await teach(start);
+  teacher.isOnline = false;
+  new TeacherTab(lecture).openFile(file);
+  ann.reload();
+  lecture.deliverAll();
+  assert.deepEqual([stateOf(ann), ann.run(({ member }) => member.membership?.tells)], ["open", '[{"step":"result"}]']);
+});
+
+// Such a page sends only its latest result, without a time in it. At the deadline each tab hands in its own copy.
+for (const [what, stale] of Object.entries({
+  "a blank paper": [null, null, null, null, null, null, null, null],
+  "an emptier paper": [0, null, null, null, null, null, null, null],
+  "a paper without the latest correction": [1, 0, 0, 0, 0, 0, 0, 0],
+})) {
+  test(`a student's page of an earlier version lowers no mark with ${what}`, async () => {
+    const { lecture, teacher, teach, ann } = classOf("Ann");
+    await teach(start);
+    const report = async (given: (number | null)[], done: boolean) => {
+      await lecture.wait(1000);
+      const result = { ...resultOf({ ...ann.paper!, given, done }), at: undefined };
+      ann.send({ told: { exam: [ann.run(Date.now), JSON.stringify(result)] } });
+      lecture.deliverAll();
+      return teacher.marks;
+    };
+    const correct = Array<number>(8).fill(0);
+    assert.deepEqual(await report(correct, false), ["Ann: 8?"]);
+    assert.deepEqual(await report(stale, true), ["Ann: 8?"]);
+    assert.deepEqual(await report(correct, true), ["Ann: 8"]);
+    assert.deepEqual(await report(stale, true), ["Ann: 8"]);
+  });
+}
+
+test("a file of an earlier version keeps its labels, and gets back a lost quiz and a lowered mark", () => {
+  const { teacher } = classOf();
+  const name = [5, "Wei"] as const;
+  const result = [15, JSON.stringify({ test: "10", done: true, right: { votes: true } })] as const;
+  const said = { exam: [20, '{"at":20,"ends":30}'], exams: [20, ""] } as const;
+  const people = {
+    "000000000000000c": { name, ".exam 10": result },
+    "000000000000000a": { name, ".out": [6, "yes"] },
+    "000000000000000b": { name },
+  } as const;
+  const blank = [16, JSON.stringify({ test: "10", done: false, right: { votes: false }, open: ["votes"] })] as const;
+  const lowered = { ...people, "000000000000000c": { name, ".exam 10": blank } };
+  teacher.openFile(writeClass({ ...emptyClass, said, people: lowered }));
+  assert.deepEqual(teacher.marks, ["Wei: - -", "Wei 2: 0? -"]);
+  teacher.openFile(writeClass({ ...emptyClass, said, people }));
+  assert.deepEqual(teacher.marks, ["Wei: - -", "Wei 2: 1 -"]);
+});

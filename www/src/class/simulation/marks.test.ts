@@ -1,0 +1,198 @@
+// Seeded histories of a class in which every copy can be stale. The teacher has two tabs on one laptop, and a second
+// laptop. Each student has two tabs on one device, and a second device. Pages reload and go offline, old files are
+// opened, and messages are late, lost or repeated.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { countCorrect, isHandedIn, readResult, type Result } from "../../lab/exam/result";
+import { noteLab, noteLesson, progress } from "../../ui/progress";
+import { progressCsv, studentsOf, type Student } from "../board";
+import { quizzesOf } from "../results";
+import { Roster } from "../roster";
+import { readClass } from "../storage";
+import { Browser } from "./browsers";
+import { emptyClass, identities, Lecture, StudentTab, TeacherTab } from "./lecture";
+import { random, shuffle } from "./random";
+
+const steps = 150;
+const maxQuizzes = 4;
+const day = 24 * 60 * 60_000;
+
+interface Board {
+  quizzes: string[];
+  people: Student[];
+}
+
+const boardOf = (tab: TeacherTab): Board => tab.run(({ room }) => ({ quizzes: room.quizzes, people: room.people }));
+const countsOf = (row: Student) => [row.lessons.length, row.tests.length, row.serviceTests["E"] ?? 0];
+
+/** All answers in these histories are correct, so an emptier paper has a lower mark. */
+function assertNothingIsLost(before: Board, after: Board): void {
+  for (const quiz of before.quizzes) assert.ok(after.quizzes.includes(quiz), "a quiz has vanished");
+  for (const old of before.people) {
+    const row = after.people.find(({ id }) => id === old.id);
+    assert.ok(row, "a student has vanished");
+    assert.ok(
+      countsOf(row).every((count, i) => count >= countsOf(old)[i]!),
+      "a count has gone down",
+    );
+    for (const [quiz, was] of Object.entries(old.results)) {
+      const is: Result | undefined = row.results[quiz];
+      assert.ok(is, "a paper has vanished");
+      const wasHandedInBefore = isHandedIn(is) && is.at! <= was.at!;
+      assert.ok(countCorrect(is) >= countCorrect(was) || wasHandedInBefore, "a mark has gone down");
+    }
+  }
+}
+
+/** Returns the mark of a teacher who has seen each version of a student's papers at the moment it was written. */
+function expectedMark(versions: readonly Result[]): number {
+  let mark = 0;
+  for (const version of [...versions].sort((a, b) => a.at! - b.at!)) {
+    if (countCorrect(version) < mark) continue;
+    mark = countCorrect(version);
+    if (isHandedIn(version)) break;
+  }
+  return mark;
+}
+
+class History {
+  readonly lecture = new Lecture();
+  readonly files: string[] = [];
+  /** What has really happened: the quizzes, each version of each paper, and each student's most tests of part E. */
+  readonly quizzes = new Set<string>();
+  readonly versions: (Result & { id: string })[] = [];
+  readonly serviceTests = new Map<string, number>();
+  #boards = new Map<TeacherTab, Board>();
+
+  constructor(readonly chance: () => number) {
+    const laptop = new Browser();
+    for (const browser of [laptop, laptop, new Browser()]) new TeacherTab(this.lecture, browser);
+    for (const identity of identities.slice(0, 2)) {
+      const phone = new Browser(this.#below(4 * day) - 2 * day);
+      for (const browser of [phone, phone, new Browser()]) new StudentTab(this.lecture, identity, browser);
+    }
+    this.files.push(this.lecture.teachers[0]!.saveFile());
+  }
+
+  #below(limit: number): number {
+    return Math.floor(this.chance() * limit);
+  }
+
+  #pick<T>(all: readonly T[]): T {
+    return all[this.#below(all.length)]!;
+  }
+
+  async step(): Promise<void> {
+    const { teachers, students, inFlight } = this.lecture;
+    await this.lecture.wait(1 + this.#below(this.chance() < 0.02 ? 600_000 : 3000));
+    if (this.chance() < 0.25) this.#teach(this.#pick(teachers));
+    else this.#study(this.#pick(students));
+    this.check();
+    for (const deliver of shuffle(inFlight.splice(0), this.chance)) {
+      // Whether a message arrives now, and whether it stays in the network, are independent.
+      if (this.chance() < 0.4) deliver();
+      if (this.chance() < 0.3) inFlight.push(deliver);
+    }
+    this.check();
+  }
+
+  #teach(tab: TeacherTab): void {
+    const start = () => this.quizzes.size < maxQuizzes && tab.activities.startQuiz();
+    const action = this.#pick<() => unknown>([
+      start,
+      start,
+      start,
+      () => tab.activities.endQuiz(),
+      () => tab.activities.extendQuiz(),
+      () => (tab.isOnline = !tab.isOnline),
+      () => tab.reload(),
+      () => tab.notifyStored(),
+      () => this.files.push(tab.saveFile()),
+      () => tab.openFile(this.#pick(this.files)),
+      () => tab.openFileFromAnotherClass(this.#pick(this.files)),
+    ]);
+    tab.run(action);
+    if (tab.activities.quiz) this.quizzes.add(String(tab.activities.quiz.at));
+  }
+
+  #study(tab: StudentTab): void {
+    const { id } = tab.identity;
+    const answer = () => tab.answerOne(this.#below(8));
+    const action = this.#pick<() => unknown>([
+      ...Array<() => void>(8).fill(answer),
+      () => tab.handIn(),
+      () => tab.handIn(),
+      () => tab.takeNewPaper(),
+      () => (tab.isOnline = !tab.isOnline),
+      () => tab.reload(),
+      () => tab.openOwnLink(),
+      () => tab.rename(this.#pick(["Ann", "Bob"])),
+      () => noteLesson(1 + this.#below(5), { done: true }),
+      () => noteLab({ passed: [`Test${this.#below(5)}`], service: this.#below(24) }),
+    ]);
+    tab.run(action);
+    const { exam, service } = tab.run(progress);
+    const result = readResult(exam);
+    if (result) this.versions.push({ ...result, id });
+    this.serviceTests.set(id, Math.max(service, this.serviceTests.get(id) ?? 0));
+  }
+
+  check(): void {
+    for (const tab of this.lecture.teachers) {
+      const board = boardOf(tab);
+      assertNothingIsLost(this.#boards.get(tab) ?? board, board);
+      this.#boards.set(tab, board);
+    }
+  }
+
+  /** The teacher carries the files between the laptops, and all pages reconnect. */
+  settle(): void {
+    const { teachers, students } = this.lecture;
+    const exchangeFiles = () => {
+      const files = teachers.map((tab) => tab.saveFile());
+      for (const tab of teachers) for (const file of files) tab.openFile(file);
+      this.files.push(...files);
+    };
+    for (const tab of [...teachers, ...students]) tab.isOnline = true;
+    exchangeFiles();
+    for (const tab of students) tab.send();
+    this.lecture.deliverAll();
+    exchangeFiles();
+    this.check();
+  }
+}
+
+/** Returns all that a board says about achievements. */
+function textOf({ people, quizzes }: Board): string {
+  const details = people.map((row) => [countsOf(row), quizzes.map((quiz) => row.results[quiz])]);
+  return progressCsv(people, quizzes) + JSON.stringify(details);
+}
+
+// To repeat history 13: make test-pages RUN=simulation/marks SEED=13 ROUNDS=1
+const firstSeed = Number(process.env["SEED"] ?? 1);
+const histories = Number(process.env["ROUNDS"] ?? 5);
+for (let seed = firstSeed; seed < firstSeed + histories; seed++) {
+  test(`history ${seed} loses no achievement, and all orders give the same board`, async () => {
+    const history = new History(random(seed));
+    for (let n = 0; n < steps; n++) await history.step();
+    history.settle();
+
+    const [board, ...others] = history.lecture.teachers.map(boardOf) as [Board, ...Board[]];
+    assert.deepEqual(board.quizzes, [...history.quizzes].sort());
+    for (const { id, results, serviceTests } of board.people) {
+      assert.equal(serviceTests["E"] ?? 0, history.serviceTests.get(id));
+      for (const quiz of board.quizzes) {
+        const versions = history.versions.filter((version) => version.id === id && version.test === quiz);
+        assert.equal(results[quiz] ? countCorrect(results[quiz]) : 0, expectedMark(versions));
+      }
+    }
+    for (let n = 0; n < 3; n++) {
+      const roster = new Roster(emptyClass);
+      for (const file of shuffle(history.files, history.chance)) roster.add(readClass(file));
+      others.push({ quizzes: quizzesOf(roster), people: studentsOf(roster, roster.present, 0) });
+    }
+    for (const other of others) assert.equal(textOf(other), textOf(board));
+  });
+}
