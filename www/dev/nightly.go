@@ -69,6 +69,7 @@ var (
 	builtReleases = map[string][]string{
 		"TestReleasedPagesPlayWithNewOnes":    baseline.ReactReleases,
 		"TestReleasedListRunsOnTodaysPackage": {"3d486661"},
+		"TestReleasedStudentPageLowersNoMark": {"c99b65aa"},
 	}
 	// installations are the browser tests that build and install tabraft as its users do.
 	installations = []string{

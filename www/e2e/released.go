@@ -23,6 +23,7 @@ import (
 //	myraft.txtar              that work, saved as a file
 //	links.json                a link of each form
 //	class-link.txt            a class's link; its storage is in origin-teacher.json.gz and origin-student.json.gz
+//	class-file.json           that class, saved as a file
 //
 // A browser's storage consists of localStorage, the IndexedDB databases, and the OPFS files by path. Each object store
 // has its keyPath and its rows, as [key, value]. Bytes are in base64, and inside a row they are written as {base64}.

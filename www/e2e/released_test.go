@@ -156,7 +156,7 @@ func TestReleasedLinks(t *testing.T) {
 func TestReleasedClass(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	for _, r := range []release{"7aa63890", "f66aaab1", "dc6af88b", "3d486661", "98e5dd52", "d99a9cbd"} {
+	for _, r := range []release{"7aa63890", "f66aaab1", "dc6af88b", "3d486661", "98e5dd52", "d99a9cbd", "c99b65aa"} {
 		t.Run(string(r), func(t *testing.T) { checkReleasedClass(t, r) })
 	}
 }

@@ -1,0 +1,166 @@
+package e2e
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp/kb"
+
+	"tabraft/raft/testkit/baseline"
+	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
+)
+
+func enterName(student *tab, name string) *tab {
+	student.t.Helper()
+	student.clickText(".class-name input", "")
+	student.press(name + kb.Enter)
+	return student
+}
+
+// answerQuiz clicks the correct choices of the questions from first to last, which count from 1.
+func (tb *tab) answerQuiz(first, last int) {
+	tb.t.Helper()
+	tb.front()
+	waitText(tb.t, tb, ".clock", "left", loadTimeout)
+	for n := first; n <= last; n++ {
+		var right int
+		tb.eval(fmt.Sprintf(`JSON.parse(localStorage["tabraft.exam"]).questions[%d].right`, n-1), &right)
+		tb.clickText(".steps button", fmt.Sprint(n))
+		tb.clickText(fmt.Sprintf(".choices button:nth-child(%d)", right+1), "")
+	}
+}
+
+// waitMarks waits until the teacher's table of results has these rows, such as "Ann 8 of 8".
+func waitMarks(t *testing.T, teacher *tab, rows ...string) {
+	t.Helper()
+	waitTrue(t, teacher, "the marks", loadTimeout, fmt.Sprintf(`((text) => text === %q || text)(
+		[...document.querySelectorAll(".results tbody tr")]
+			.map(({ cells }) => cells[0].textContent + " " + cells[1].textContent).join())`, strings.Join(rows, ",")))
+}
+
+// secondClick is JavaScript that sends the second click of a double click to the element that an expression finds.
+func secondClick(find string) string {
+	return find + `.dispatchEvent(new MouseEvent("click", { detail: 2, bubbles: true }))`
+}
+
+// A student and the teacher each have two tabs, and another student leaves before the end.
+func TestQuizSurvivesSecondTabs(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	s := startServer(t)
+	desk, phone := startBrowser(t, browserOptions{}), startBrowser(t, browserOptions{})
+	teacher, link := desk.openClass(s.url)
+	other, _ := desk.openClass(s.url)
+	link = strings.Replace(link, "/learn/", "/lab/exam/", 1) // it is lighter than a lesson
+	ann, bob := enterName(phone.open(link), "Ann"), enterName(desk.openAs(link), "Bob")
+	waitRows(t, teacher, "Ann", "Bob")
+	pressInClass(t, other, "Start a 10-minute quiz")
+
+	waitText(t, ann, ".clock", "Quiz", loadTimeout)
+	ann.view(390, 844, "light")
+	waitTrue(t, ann, "the choices to come before the run", spreadTimeout, `(() => {
+		const box = (selector) => document.querySelector(selector).getBoundingClientRect();
+		return box(".choices").top < innerHeight && box(".choices").bottom < box(".run").top;
+	})()`)
+	ann.answerQuiz(1, 1)
+	again := phone.open(s.url + "lab/exam/#new")
+	again.answerQuiz(2, 8)
+	again.clickText(".steps button", "7")
+	again.clickText(".actions button", "Next")
+	again.eval(secondClick(firstMatch(".choices [aria-pressed=false]")), nil)
+	again.eval(secondClick(firstWithText(".actions button", "Hand in")), nil)
+	again.clickText(".actions button", "Hand in")
+	waitText(t, ann, ".handed-in", "Handed in", spreadTimeout)
+	bob.answerQuiz(1, 2)
+	waitMarks(t, teacher, "Ann 8 of 8", "Bob 2 of 8 so far")
+	bob.close()
+
+	teacher.front()
+	waitTrue(t, teacher, "no Pause", spreadTimeout, "!"+firstWithText(".activities button", "Pause"))
+	teacher.clickText(".activities button", "End the quiz")
+	teacher.waitClickable(".activities button", "Pause")
+	teacher.eval(secondClick(firstWithText(".activities button", "Pause")), nil)
+	waitText(t, ann, ".sum", "8 of 8", spreadTimeout)
+	waitMarks(t, other, "Ann 8 of 8", "Bob 2 of 8 not submitted")
+	waitText(t, teacher, ".results thead", "mean 5.0", spreadTimeout)
+	projector := desk.open(s.url + "class/projector/")
+	if shown := waitText(t, projector, ".content", "1 of 2", loadTimeout); !contains(shown, "correct answers") {
+		t.Errorf("the projector shows %q", shown)
+	}
+	wantReadable(t, projector, "projector, totals")
+
+	teacher.front()
+	teacher.clickText("class-board tbody button", "Bob")
+	teacher.clickText("dialog.student summary", "Rename")
+	teacher.eval(`document.querySelector("dialog.student select").selectedIndex = 1`, nil)
+	teacher.clickText("dialog.student button", "Merge")
+	waitText(t, teacher, ".results", "1 of 1 submitted", spreadTimeout)
+	teacher.clickText("class-board tbody button", "")
+	teacher.clickText("dialog.student button", "Undo the merge of Bob")
+	waitMarks(t, teacher, "Ann 8 of 8", "Bob 2 of 8 not submitted")
+
+	teacher.clickText(".send", "Send everyone")
+	waitTrue(t, teacher, "the results to fold", spreadTimeout, `!document.querySelector(".results").open`)
+}
+
+func TestTeacherSeesEachWarning(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	s, b := startServer(t), startBrowser(t, browserOptions{})
+	b.quota(strings.TrimSuffix(s.url, "/"), 32<<10)
+	teacher, _ := b.openClass(s.url)
+	waitText(t, teacher, ".notice-line", "cannot store the class", loadTimeout)
+	s.kill()
+	if shown := waitText(t, teacher, ".notice-line", "unreachable", loadTimeout); !contains(shown, "cannot store") {
+		t.Errorf("the page warns only %q", shown)
+	}
+}
+
+// A file that a release has saved opens while another class is open.
+func TestReleasedClassFile(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	teacher, _ := startBrowser(t, browserOptions{}).openClass(startServer(t).url)
+	teacher.leaveBy(fmt.Sprintf(`((input, chosen) => {
+		chosen.items.add(new File([%q], "class.json"));
+		input.files = chosen.files;
+		input.dispatchEvent(new Event("change"));
+	})(document.querySelector("input[type=file]"), new DataTransfer())`, release("c99b65aa").read(t, "class-file.json")))
+	waitBoard(t, teacher, "the saved student", loadTimeout, func(people []boardRow) bool {
+		return len(people) == 1 && people[0].Name == "Zoë"
+	})
+}
+
+// The student's pages are those of a release, which the test builds from the repository's history. At the end of a
+// quiz, each of their tabs hands in its own copy of the paper.
+func TestReleasedStudentPageLowersNoMark(t *testing.T) {
+	tier.Nightly(t)
+	source, err := baseline.CheckOut(doctest.Root(t), "c99b65aa")
+	must.Succeed(t, err)
+	output(t, source, "make", "build", "PACK=-fast")
+	s := startServer(t)
+	teacher, link := startBrowser(t, browserOptions{}).openClass(s.url)
+	waitTrue(t, teacher, "the whole page", loadTimeout, `document.querySelector("#next-activity").length > 0`)
+	s.kill()
+	t.Setenv("TABRAFT_BIN", filepath.Join(source, "build", "tabraft"))
+	s.start()
+
+	phone := startBrowser(t, browserOptions{})
+	first := enterName(phone.open(link), "Ann")
+	waitRows(t, teacher, "Ann")
+	pressInClass(t, teacher, "Start a 10-minute quiz")
+	first.answerQuiz(1, 1)
+	second := phone.open(s.url + "lab/exam/")
+	second.answerQuiz(2, 8)
+	second.clickText(".actions button", "Hand in")
+	waitMarks(t, teacher, "Ann 8 of 8")
+	pressInClass(t, teacher, "End the quiz")
+	first.front()
+	waitText(t, first, ".sum", "1 of 8", spreadTimeout)
+	first.eval(`classroom.rename("Anna")`, nil) // the message with this name also has the emptier paper
+	waitMarks(t, teacher, "Anna 8 of 8")
+}
