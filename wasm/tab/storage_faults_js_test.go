@@ -35,6 +35,7 @@ import (
 var (
 	backendFlag = flag.String("backend", "", "run the table of storage faults, and expect this Disk.Kind")
 	quotaFlag   = flag.Int("quota", 0, "how many bytes the browser lets the site store; 0 if it has no known limit")
+	webkitFlag  = flag.Bool("webkit-errors", false, "make files fail with the errors of WebKit")
 )
 
 var (
@@ -42,6 +43,8 @@ var (
 	faultyTabSource string
 	//go:embed testdata/storage_tools.js
 	storageToolsSource string
+	//go:embed testdata/webkit_errors.js
+	webkitErrorsSource string
 )
 
 // The faults, which faulty_tab.js injects.
@@ -202,9 +205,18 @@ func awaitJS(t *testing.T, promise js.Value) js.Value {
 	return value
 }
 
+// emulation returns the JavaScript that each tab runs first.
+func emulation() string {
+	if *webkitFlag {
+		return webkitErrorsSource
+	}
+	return ""
+}
+
 // After any fault at any step and a reload, the room has every acknowledged write, and the user knows the true cause.
 func TestStorageFaults(t *testing.T) {
 	tier.Manual(t, *backendFlag != "", "TestStorageFaults in www/e2e")
+	js.Global().Call("eval", emulation())
 	tools := js.Global().Call("eval", storageToolsSource)
 	program := sync.OnceValue(func() js.Value { return awaitJS(t, tools.Call("compile")) })
 	for _, operation := range slices.Sorted(maps.Keys(storageOperations)) {
@@ -332,7 +344,7 @@ func (c *faultCell) storeVersion2() {
 
 // runFaultyTab runs the tab with the fault until it has finished, or the fault has ended it.
 func (c *faultCell) runFaultyTab() (hadFault bool) {
-	worker := c.tools.Call("startWorker", faultyTabSource)
+	worker := c.tools.Call("startWorker", emulation()+faultyTabSource)
 	defer worker.Call("terminate")
 	messages := make(chan js.Value, 1000)
 	defer browser.On(worker, "onmessage", func(event js.Value) { messages <- event.Get("data") })()
@@ -394,6 +406,9 @@ func (c *faultCell) putAsHeir(key string) {
 }
 
 func (c *faultCell) checkWhatWasTold() {
+	if strings.Contains(c.told, "data was deleted") || strings.Contains(c.told, "storage is closed") {
+		c.errorf("the user is told that the browser has closed or deleted the storage")
+	}
 	switch c.Fault {
 	case faultFull:
 		if !strings.Contains(c.told, "is full") {

@@ -104,7 +104,11 @@ func (p *Page) openStore(d *disk.Disk, room client.Room) (*browserStore, error) 
 	if err != nil {
 		return nil, err
 	}
-	return p.openServer(d, room, disk.Server{ID: newIDWithOwnName(others)})
+	h, err = p.openServer(d, room, disk.Server{ID: newIDWithOwnName(others)})
+	if h == nil && err == nil { // no other tab can have a new server, but WebKit has one error for several causes
+		err = errors.New("the browser refuses to open a new file")
+	}
+	return h, err
 }
 
 // choose offers the room's idle servers to take.

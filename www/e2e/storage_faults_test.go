@@ -15,21 +15,29 @@ type storageSetting struct {
 	quota          int // in bytes; 0 if it cannot be set
 	// sample selects the cells of the table that the gate runs, as operation/fault.
 	sample string
+	// hasWebKitErrors makes files fail as in a Safari that already has servers in them.
+	hasWebKitErrors bool
 }
 
 var storageSettings = []storageSetting{
-	{"Chromium, files", inChromiumTab, "worker", "file", testQuota, ""},
-	{"Chromium, IndexedDB", inChromiumTab, "page", "IndexedDB", testQuota, "(archive|forced|deletion)/takeover"},
-	{"private Chromium, files", inPrivateChromiumTab, "worker", "file", testQuota, "(append|replace)/full"},
-	{"private Chromium, IndexedDB", inPrivateChromiumTab, "page", "IndexedDB", testQuota, ""},
-	{"Firefox", inFirefoxTab, "page", "IndexedDB", testQuota, "replace/(full|takeover)"},
-	{"WebKit", inWebKitTab, "page", "IndexedDB", 0, ""}, // under automation, it refuses OPFS
+	{name: "Chromium, files", host: inChromiumTab, where: "worker", backend: "file", quota: testQuota},
+	{name: "Chromium, IndexedDB", host: inChromiumTab, where: "page", backend: "IndexedDB", quota: testQuota,
+		sample: "(archive|forced|deletion)/takeover"},
+	{name: "private Chromium, files", host: inPrivateChromiumTab, where: "worker", backend: "file", quota: testQuota,
+		sample: "(append|replace)/full"},
+	{name: "private Chromium, IndexedDB", host: inPrivateChromiumTab, where: "page", backend: "IndexedDB",
+		quota: testQuota},
+	{name: "Firefox", host: inFirefoxTab, where: "page", backend: "IndexedDB", quota: testQuota,
+		sample: "replace/(full|takeover)"},
+	{name: "WebKit", host: inWebKitTab, where: "page", backend: "IndexedDB"},
+	{name: "files with the errors of WebKit", host: inChromiumTab, where: "worker", backend: "file", quota: testQuota,
+		sample: "(append|deletion)/(full|takeover)", hasWebKitErrors: true},
 }
 
 // runTable runs the cells of the table in wasm/tab/storage_faults_js_test.go that match a pattern.
 func (s storageSetting) runTable(t *testing.T, cells string) {
 	runGoTest(t, s.host, s.where, "./wasm/tab", s.quota, "-test.run=^TestStorageFaults$/"+cells,
-		"-backend="+s.backend, fmt.Sprintf("-quota=%d", s.quota))
+		"-backend="+s.backend, fmt.Sprintf("-quota=%d", s.quota), fmt.Sprintf("-webkit-errors=%t", s.hasWebKitErrors))
 }
 
 // fillQuota really uses up the quota. The table's writes are instead too large for any quota.

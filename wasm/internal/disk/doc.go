@@ -8,8 +8,8 @@
 //
 // Where the origin private file system (OPFS) is available, a server's records are in two files (wal.Files). The
 // browser locks a file for one tab at a time, so the tab that holds the files is the server. OPFS needs a Worker and
-// a secure context, and is not used in Firefox: see filesCanCrash. The backend never changes while the browser has
-// servers.
+// a secure context, and is not used in Firefox and WebKit: see avoidsFiles. The backend never changes while the browser
+// has servers.
 //
 // Otherwise the records are in IndexedDB, under consecutive numbers, and are never overwritten. A tab takes a server
 // over by adding the next number. This fences off the previous tab in case that tab was only suspended: a save requires

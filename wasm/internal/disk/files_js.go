@@ -3,6 +3,7 @@ package disk
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"strings"
 	"syscall/js"
@@ -12,12 +13,18 @@ import (
 	"tabraft/wasm/internal/browser"
 )
 
-// filesCanCrash reports whether OPFS files can crash this browser, which is true for Firefox (seen in ESR 153). If a
-// Worker is terminated during a write, as by a reload, Firefox may close the FileSystemSyncAccessHandle before the
-// write's callback runs, and that crashes the tab's process. A page cannot delay the end of its Worker, so new storage
-// does not use files in Firefox.
-func filesCanCrash() bool {
-	return strings.Contains(js.Global().Get("navigator").Get("userAgent").String(), "Firefox/")
+// avoidsFiles reports whether new storage uses IndexedDB in this browser, even though it has OPFS.
+//
+// Files can crash Firefox (seen in ESR 153). If a Worker is terminated during a write, as by a reload, Firefox may
+// close the FileSystemSyncAccessHandle before the write's callback runs, and that crashes the tab's process. A page
+// cannot delay the end of its Worker.
+//
+// WebKit suspends hidden tabs without an event, so they would keep their files locked. It also has such files only on
+// Apple's systems, where the tests do not run.
+func avoidsFiles() bool {
+	agent := js.Global().Get("navigator").Get("userAgent").String()
+	isWebKit := strings.Contains(agent, "AppleWebKit/") && !strings.Contains(agent, "AppleWebKit/537.") // Chromium's
+	return isWebKit || strings.Contains(agent, "Firefox/")
 }
 
 // openFolder opens a directory in OPFS. It returns undefined if OPFS is unavailable, or outside a Worker, where files
@@ -50,6 +57,16 @@ func await(promise js.Value) (js.Value, error) {
 	return value, translate(err)
 }
 
+// awaitExclusive waits for a call that fails if another tab has the file open. WebKit reports that as an
+// InvalidStateError.
+func awaitExclusive(promise js.Value) (js.Value, error) {
+	value, err := await(promise)
+	if errors.Is(err, ErrClosed) {
+		err = ErrTaken
+	}
+	return value, err
+}
+
 var fileSuffixes = [2]string{"-a", "-b"}
 
 // openFiles opens a server's files exclusively.
@@ -73,7 +90,7 @@ func (d *Disk) openFile(name string) (*file, error) {
 	if err != nil {
 		return nil, err
 	}
-	handle, err := await(entry.Call("createSyncAccessHandle"))
+	handle, err := awaitExclusive(entry.Call("createSyncAccessHandle"))
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +99,7 @@ func (d *Disk) openFile(name string) (*file, error) {
 
 func (d *Disk) deleteFiles(id raft.ID) error {
 	for _, end := range fileSuffixes {
-		_, err := await(d.folder.Call("removeEntry", id.String()+end))
+		_, err := awaitExclusive(d.folder.Call("removeEntry", id.String()+end))
 		if err != nil && !errors.Is(err, ErrCleared) { // ErrCleared means that the file does not exist
 			return err
 		}
@@ -105,6 +122,19 @@ func (f *file) try(do func()) error {
 		return f.disk.broken
 	}
 	return try(do)
+}
+
+// tryWrite is like try, for an operation that needs space. WebKit reports both a full disk and a closed file as an
+// InvalidStateError, but only an open file still tells its size.
+func (f *file) tryWrite(do func()) error {
+	err := f.try(do)
+	if !errors.Is(err, ErrClosed) {
+		return err
+	}
+	if _, sizeErr := f.Size(); sizeErr != nil {
+		return err
+	}
+	return fmt.Errorf("%w, or its disk has failed", ErrQuota)
 }
 
 func (f *file) Name() string { return f.name }
@@ -133,7 +163,7 @@ func (f *file) ReadAt(b []byte, offset int64) (n int, err error) {
 }
 
 func (f *file) WriteAt(b []byte, offset int64) (n int, err error) {
-	err = f.try(func() {
+	err = f.tryWrite(func() {
 		for n < len(b) {
 			f.at.Set("at", float64(offset)+float64(n))
 			part := browser.Scratch(min(browser.MaxScratch, len(b)-n))
@@ -152,9 +182,9 @@ func (f *file) WriteAt(b []byte, offset int64) (n int, err error) {
 }
 
 func (f *file) Truncate(size int64) error {
-	return f.try(func() { f.handle.Call("truncate", float64(size)) })
+	return f.tryWrite(func() { f.handle.Call("truncate", float64(size)) })
 }
 
-func (f *file) Sync() error { return f.try(func() { f.handle.Call("flush") }) }
+func (f *file) Sync() error { return f.tryWrite(func() { f.handle.Call("flush") }) }
 
 func (f *file) Close() error { return f.try(func() { f.handle.Call("close") }) }

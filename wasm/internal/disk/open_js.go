@@ -57,7 +57,7 @@ func (d *Disk) chooseBackend(name string) error {
 		return err
 	}
 	inFiles := slices.ContainsFunc(servers, func(s Server) bool { return s.Files })
-	if inFiles || len(servers) == 0 && !filesCanCrash() {
+	if inFiles || len(servers) == 0 && !avoidsFiles() {
 		d.folder = openFolder(name)
 	}
 	if d.folder.IsUndefined() {
@@ -195,8 +195,8 @@ func newDisk(value js.Value) *Disk {
 			go d.watchNewer()
 		}
 	})
-	// The browser has closed the connection. Either the site's data was deleted, or the disk
-	// failed.
+	// The browser has closed the connection. The site's data was deleted, the disk failed, or the process that holds
+	// the storage has ended.
 	browser.On(value, "onclose", func(js.Value) { d.closeWith(ErrClosed) })
 	return d
 }
