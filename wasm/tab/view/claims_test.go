@@ -91,6 +91,8 @@ var claims = []claim{
 		func(f *Facts) bool { return f.isNew() && f.signals(mesh.SignalingNone) && !f.any(near) }},
 	{"No server of this room is online with this link. .*? address.",
 		func(f *Facts) bool { return f.isNew() && f.signals(mesh.SignalingConnected) && !f.any(present) }},
+	{"This browser has other servers of this room, but their tabs are closed or paused. Reload .*? here.",
+		func(f *Facts) bool { return f.isNew() && len(f.Run.StoredHere) > 0 && !f.any(connected) }},
 	{"All servers that are here now are in a browser without WebRTC, .*? in another browser.",
 		func(f *Facts) bool {
 			return f.isNew() && !f.Run.NoWebRTC && f.any(present) &&
@@ -138,7 +140,7 @@ var claims = []claim{
 		"can join until it is back. If it also serves this page .*? not open again.",
 		func(f *Facts) bool { return f.commits() && f.signals(mesh.SignalingOffline) }},
 	{"The cluster works, but WebRTC has not connected this tab with others yet. Tabs of this browser use " +
-		"BroadcastChannel instead. If this persists, .*? the network.",
+		"BroadcastChannel instead. If this persists, .*? for this site.",
 		func(f *Facts) bool {
 			return f.commits() && f.any(func(k mesh.LinkStatus) bool { return k.Transport == mesh.Broadcast }) &&
 				!f.any(func(k mesh.LinkStatus) bool { return k.Transport == mesh.WebRTC })

@@ -48,6 +48,10 @@ func (f *Facts) problem(s *State) (Problem, string) {
 		return "", ""
 	case s.Role == RoleJoining:
 		problem, reason := f.joiningProblem()
+		if f.waitsForOwnTabs() && (problem == Alone || problem == Joining && f.leaderlessFor(GoneAfter)) {
+			reason = "This browser has other servers of this room, but their tabs are closed or paused. " +
+				"Reload this tab to run them here."
+		}
 		if problem == Joining && s.Leaving {
 			reason = "This server is being removed from the cluster. It stops when it learns that this is committed."
 		}
@@ -106,6 +110,15 @@ func (f *Facts) limitedToBrowser() bool {
 	return f.Run.NoWebRTC && f.Run.Mesh.Signaling != mesh.SignalingNone
 }
 
+// waitsForOwnTabs reports whether this browser has made the room and stores other servers of it, while none is
+// connected and nobody else is online. A phone pauses its first tab, which may not have admitted the second yet.
+func (f *Facts) waitsForOwnTabs() bool {
+	mayAdmit := func(k mesh.LinkStatus) bool {
+		return k.Transport != "" || k.Listed && !slices.Contains(f.Run.StoredHere, k.Peer.ID)
+	}
+	return !f.Guest && !f.InApplication && len(f.Run.StoredHere) > 0 && !slices.ContainsFunc(f.Run.Mesh.Links, mayAdmit)
+}
+
 // joiningProblem explains why this server has not been admitted yet.
 func (f *Facts) joiningProblem() (Problem, string) {
 	n, signals, refused, notYet := f.summarizePeers(), f.Run.Mesh.Signaling, f.Run.Mesh.Refusal, ""
@@ -157,7 +170,8 @@ func (f *Facts) joiningProblem() (Problem, string) {
 	case !isConnected && f.Now-f.Run.Began >= blockedAfter:
 		return Joining,
 			"The room's other servers are here, but no connection to them succeeds. This server keeps trying. " +
-				"A network, a VPN or an extension that hides the browser's addresses may block direct connections. " +
+				"A network, a VPN or an extension that hides the browser's addresses may block direct connections, " +
+				"and so may the browser if this site lacks its Local Network permission. " +
 				"The signaling server can relay them if you open its port in its firewall, over UDP and TCP."
 	case !isConnected:
 		return Joining, "Connecting to the room's other servers."
@@ -242,7 +256,8 @@ func (f *Facts) reachProblem() (Problem, string) {
 	case signals != mesh.SignalingNone && n.viaBroadcast && !n.viaWebRTC:
 		return Broadcast, "The cluster works, but WebRTC has not connected this tab with others yet. " +
 			"Tabs of this browser use BroadcastChannel instead. " +
-			"If this persists, servers elsewhere cannot take part: check the network."
+			"If this persists, servers elsewhere cannot take part: check the network, and the browser's Local Network " +
+			"permission for this site."
 	}
 	return "", ""
 }

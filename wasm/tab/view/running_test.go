@@ -29,6 +29,14 @@ func TestProblems(t *testing.T) {
 			f.Run.Mesh.Links[i].Listed = false
 		}
 	}
+	// A joining server has seen the others listed for long, and is connected to none.
+	blocked := func(f *Facts) {
+		f.makeJoining()
+		f.Run.LeaderlessSince = 0
+		for i := range f.Run.Mesh.Links {
+			f.Run.Mesh.Links[i].Transport = ""
+		}
+	}
 	startsExtras := func(f *Facts) { f.closeTab(2, time.Second); f.closeTab(3, time.Second); f.Run.StartsExtras = true }
 	const closedTab = "1 of 3 servers connected, 2 needed: nothing can commit here. " +
 		"If a tab was closed, open the room again in its browser"
@@ -129,6 +137,20 @@ func TestProblems(t *testing.T) {
 			f.makeJoining()
 			f.Run.Mesh.Links = nil
 		}, Alone, "open the page with #new", ""},
+		"joining a paused tab": {func(f *Facts) {
+			f.makeJoining()
+			f.Run.Mesh.Links, f.Run.StoredHere = nil, []raft.ID{2}
+		}, Alone, "their tabs are closed or paused", "link"},
+		"a guest's second tab": {func(f *Facts) {
+			f.makeJoining()
+			f.Run.Mesh.Links, f.Run.StoredHere, f.Guest = nil, []raft.ID{2}, true
+		}, Alone, "If the room has a new link", "paused"},
+		"joining suspended tabs": {func(f *Facts) {
+			blocked(f)
+			f.Run.StoredHere = []raft.ID{2, 3}
+		}, Joining, "their tabs are closed or paused", "VPN"},
+		"joining, blocked": {blocked, Joining, "Local Network permission", ""},
+		"tabs, blocked":    {oneBrowser, Broadcast, "Local Network permission", ""},
 		"joining, connecting": {func(f *Facts) {
 			f.makeJoining()
 			f.Run.Mesh.Links, f.Run.Mesh.Signaling = nil, mesh.SignalingConnecting

@@ -174,6 +174,30 @@ test("a visitor who returns with one tab is asked for more, before any tab is to
   );
 });
 
+test("on a phone, the tour names paused tabs where its servers are missing, and offers a way on", () => {
+  const joining = { role: "joining", problem: "alone" };
+  for (const [cluster, change, namesPause, offersLessons] of [
+    [{ servers: "A", leader: "A" }, {}, true, true],
+    [{ servers: "A" }, joining, true, true],
+    [{ closed: "BC", leader: "" }, {}, true, true],
+    [{ hosted: "BC" }, {}, true, true],
+    [{ ...afterElection, closed: "B" }, {}, true, false],
+    [{ servers: "A" }, { ...joining, room: { guest: true } }, false, false],
+    [{ closed: "BC", crashed: "BC", leader: "" }, {}, false, false],
+    [{ cut: "A" }, {}, false, false],
+    [{}, {}, false, false],
+  ] as const) {
+    const scene = sceneOf(cluster);
+    Object.assign(scene.state, change);
+    for (const isPhone of [true, false]) {
+      begin("begun");
+      const step = followTour({ ...scene, isPhone })!;
+      assert.equal(step.text.includes("pause hidden tabs"), isPhone && namesPause, step.text);
+      assert.equal(step.offersLessons ?? false, isPhone && offersLessons, step.text);
+    }
+  }
+});
+
 test("there is no tour on a page whose link names no room", () => {
   begin("begun");
   const scene = sceneOf({});

@@ -8,6 +8,7 @@ import type { Member, State } from "../client/api";
 import { remember, remembered } from "../client/web-storage";
 import { hasUnlistedLeader, isAway, mayReopen, nameOf, namesOf, reachesMajority, shareOfVoters } from "../ui/labels";
 import type { ElectionSummary } from "./election";
+import { pausedTabsText } from "./phone";
 import type { RecentCommands } from "./recent-commands";
 import { describePartition, partitionOf } from "./tour-partition";
 
@@ -62,6 +63,8 @@ export interface Step {
   action?: Action;
   /** The election whose replay the step offers. */
   replay?: ElectionSummary;
+  /** Set if the lessons are the better way on, because a phone may keep pausing the tabs that the step needs. */
+  offersLessons?: boolean;
 }
 
 /** The cluster, as the tour sees it. */
@@ -72,6 +75,7 @@ export interface Scene {
   election: ElectionSummary | undefined;
   /** The IDs of the members that are known to have crashed in a tab that is still open. */
   crashed: readonly string[];
+  isPhone?: boolean;
 }
 
 /** Stores how far the visitor has come, and returns the step to show, or undefined if there is no tour. */
@@ -84,7 +88,22 @@ export function followTour(scene: Scene): Step | undefined {
     stage = advance(isOtherRoom ? "begun" : stored, scene);
   if (stage !== stored) storeStage(stage);
   if (storedRoom !== name) remember(roomKey, name);
-  return stepOf(stage, scene);
+  const step = stepOf(stage, scene);
+  return scene.isPhone ? withPausedTabs(step, scene) : step;
+}
+
+/** Names paused tabs as a cause, if this browser's other servers are missing. */
+function withPausedTabs(step: Step, { state, crashed }: Scene): Step {
+  const { members, role, problem, room } = state;
+  if (role === "stopped" || state.leaving || step === closingWords) return step;
+  const others = members.filter((member) => mayReopen(member, state) && !crashed.includes(member.id)),
+    isAnyAway = others.some(isAway);
+  // A new tab takes over the servers of paused tabs, so it may be the only server again, or run all of them.
+  const isAlone = role === "joining" ? problem !== "" && !room.guest : members.length === 1,
+    runsOthers = others.some(({ host }) => host === state.id);
+  const offersLessons = isAlone || runsOthers || (isAnyAway && !reachesMajority(state));
+  if (!offersLessons && !isAnyAway) return step;
+  return { ...step, text: `${step.text} ${pausedTabsText}`.trim(), offersLessons };
 }
 
 type OpenStage = Exclude<Stage, "seen">;

@@ -7,18 +7,31 @@ import { roleName } from "./labels";
 
 let shown = "";
 
+// A frozen tab has released its server, whose name and star may soon be another tab's.
+document.addEventListener("freeze", () => shown && showWithoutServer("(paused) tabraft"));
+document.addEventListener("resume", () => shown && showWithoutServer("tabraft"));
+
+function showWithoutServer(title: string): void {
+  shown = title;
+  show(title, "stopped", 0);
+}
+
 /** Shows a server's name and role in the browser's tab strip, with an icon in the color of its term. */
 export function showInTabStrip(state: { name: string; role: Role; term: number; room: { name: string } }): void {
   const now = `${state.name} ${state.role} ${state.term} ${state.room.name}`;
   if (now === shown) return;
   shown = now;
   const role = state.role === "leader" ? "★ " : state.role === "follower" ? "" : `(${roleName(state.role)}) `;
+  show(`${role}${state.name} · ${state.room.name} · tabraft`, state.role, state.term);
+}
+
+function show(title: string, role: Role, term: number): void {
   document.querySelector("title")!.translate = false;
-  document.title = `${role}${state.name} · ${state.room.name} · tabraft`;
+  document.title = title;
   const icon = document.querySelector<HTMLLinkElement>('link[rel="icon"]');
   if (!icon) return;
   icon.type = "image/svg+xml";
-  icon.href = `data:image/svg+xml,${encodeURIComponent(drawIcon(state.role, colorOf(state.term)))}`;
+  icon.href = `data:image/svg+xml,${encodeURIComponent(drawIcon(role, colorOf(term)))}`;
 }
 
 /** Returns a term's color from the style sheet. */

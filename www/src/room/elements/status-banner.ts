@@ -6,6 +6,7 @@ import { button, h, renew, say, set } from "../../ui/dom";
 import { TextDebouncer } from "../debounce";
 import { openNewRoom, classPage, goBack, isClassRoom, leftRoom } from "../left-room";
 import { live } from "../live";
+import { isPhone, pausedTabsText } from "../phone";
 import { at } from "../../ui/site";
 import type { ConflictDialog } from "./conflict-dialog";
 import type { ForceCluster } from "./force-cluster";
@@ -17,6 +18,8 @@ import {
   teachingText,
   defaultTeaching,
   healthyStatus,
+  isAway,
+  mayReopen,
 } from "../../ui/labels";
 
 /** How long a problem must last before it is shown, in milliseconds. Most elections end within a second and need no
@@ -85,6 +88,14 @@ async function hasValues(): Promise<boolean> {
 function reloaded(): boolean {
   const [navigation] = performance.getEntriesByType("navigation") as PerformanceNavigationTiming[];
   return navigation?.type === "reload";
+}
+
+function reasonOf(state: State): string {
+  const reason = state.reason.replace(` (${state.storage.error})`, ""); // the footer shows the error
+  const mayBePaused = state.members.some((member) => isAway(member) && mayReopen(member, state));
+  return state.problem === "no-quorum" && mayBePaused && isPhone()
+    ? reason.replace(". ", `. ${pausedTabsText} `)
+    : reason;
 }
 
 type Mood = "well" | "busy" | "note" | "trouble" | "stopped";
@@ -157,7 +168,7 @@ export class StatusBanner extends HTMLElement {
       return;
     }
     const works = harmlessProblems.has(state.problem) && state.leader !== "";
-    const reason = state.reason.replace(` (${state.storage.error})`, ""); // the footer shows the error
+    const reason = reasonOf(state);
     const mood = state.role === "stopped" ? "stopped" : works ? "note" : "trouble";
     const back = isClassRoom(state.room) ? backToClassRemedy : undefined;
     const remedy = remedies[state.problem] ?? forceClusterRemedy(state) ?? resetTeachingRemedy(state) ?? back;

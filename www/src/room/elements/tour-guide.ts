@@ -10,10 +10,12 @@ import { openAnotherTab } from "../invitation";
 import { isClassRoom } from "../left-room";
 import { live } from "../live";
 import { cutOff } from "../network";
+import { isPhone } from "../phone";
 import { recentCommands } from "../recent-commands";
 import { showReplay } from "../replay/dialog";
 import { followTour, isTouring, stepCount, storeStage, type Action, type Step } from "../tour";
 import type { CommandConsole } from "./command-console";
+import { lessonsButton } from "./lessons-button";
 
 const withoutQuotes = (text: string) => text.replace(/“.*”/, "");
 
@@ -23,6 +25,7 @@ export class TourGuide extends HTMLElement {
   #text = h("p");
   #status = h("div", { role: "status" }, this.#number, this.#title, this.#text);
   #replay = button("Replay the election", () => this.#showReplay(), { class: "replay" });
+  #lessons = lessonsButton();
   #button = button("", () => this.#act?.(), { class: "action" });
   /** The replay is highlighted until it has been opened, and then the step's action. */
   #hasReplayed = false;
@@ -35,6 +38,7 @@ export class TourGuide extends HTMLElement {
     this.append(
       this.#status,
       this.#replay,
+      this.#lessons,
       this.#button,
       button("✕", () => this.#end(), { class: "quiet", "aria-label": "End the tour" }),
     );
@@ -58,7 +62,7 @@ export class TourGuide extends HTMLElement {
     await recentCommands.follow(state, (from, to) => live.api!.entriesOf(from, to));
     const election = await lastElection.follow(state, () => live.api!.electionRecord()),
       crashed = await crashedServers(state);
-    this.#show(followTour({ state, commands: recentCommands, election, crashed }), state);
+    this.#show(followTour({ state, commands: recentCommands, election, crashed, isPhone: isPhone() }), state);
   }
 
   #show(step: Step | undefined, state: State): void {
@@ -66,7 +70,7 @@ export class TourGuide extends HTMLElement {
     set(document.body, "data-tour", step !== undefined && (step.action?.kind ?? true));
     set(this, "data-step", step?.number ?? false);
     if (!step) return;
-    const { number, title, text, action, replay } = step,
+    const { number, title, text, action, replay, offersLessons } = step,
       [label, act] = action ? this.#buttonFor(action, state) : [];
     // Each further write changes the quoted command, which is no reason for a screen reader to repeat the step.
     if (text !== this.#step?.text)
@@ -77,12 +81,14 @@ export class TourGuide extends HTMLElement {
     say(this.#title, title);
     say(this.#text, text);
     set(this.#replay, "hidden", replay === undefined);
+    set(this.#lessons, "hidden", !offersLessons);
+    this.#lessons.classList.toggle("primary", offersLessons === true);
     set(this.#button, "hidden", label === undefined);
     set(this.#button, "translate", action?.kind === "enter" && "no");
     say(this.#button, label ?? "");
     const isReplayNext = replay !== undefined && !this.#hasReplayed;
     this.#replay.classList.toggle("primary", isReplayNext);
-    this.#button.classList.toggle("primary", !isReplayNext);
+    this.#button.classList.toggle("primary", !isReplayNext && !offersLessons);
   }
 
   #buttonFor(action: Action, state: State): [label: string, act: () => void] {

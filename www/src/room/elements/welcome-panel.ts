@@ -6,7 +6,9 @@ import { progress } from "../../ui/progress";
 import { at } from "../../ui/site";
 import { openAnotherTab } from "../invitation";
 import { live } from "../live";
+import { isPhone } from "../phone";
 import { beginTour, isFirstVisit } from "../tour";
+import { lessonsButton } from "./lessons-button";
 import { partsOf, type CurriculumPart } from "./my-progress";
 import { headline } from "./room-tools";
 
@@ -23,14 +25,12 @@ export class WelcomePanel extends HTMLElement {
         "p",
         {},
         "Raft is the consensus algorithm that keeps replicated data consistent when servers fail. ",
-        "This tab is a real Raft server. Open two more, then close the leader.",
+        "This tab is a real Raft server. ",
+        isPhone()
+          ? "Phones and tablets pause hidden tabs, so start with the lessons, which need only one."
+          : "Open two more, then close the leader.",
       ),
-      h(
-        "div",
-        { class: "actions" },
-        button("Open another tab", () => openAnotherTab(), { class: "primary" }),
-        button("Show this tab's log", () => this.end(), { class: "quiet" }),
-      ),
+      h("div", { class: "actions" }, ...this.#buttons()),
       h(
         "nav",
         { "aria-label": "Other ways to begin" },
@@ -45,6 +45,12 @@ export class WelcomePanel extends HTMLElement {
       unwatch();
       this.end();
     });
+  }
+
+  #buttons(): HTMLElement[] {
+    const end = (label: string) => button(label, () => this.end(), { class: "quiet" });
+    if (isPhone()) return [lessonsButton(), end("Try tabs anyway")];
+    return [button("Open another tab", () => openAnotherTab(), { class: "primary" }), end("Show this tab's log")];
   }
 
   /** Removes the introduction, and shows the log and the console. */
