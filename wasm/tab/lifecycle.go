@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"tabraft/raft"
 	"tabraft/raft/node"
 	"tabraft/wasm/tab/view"
 )
@@ -121,6 +122,9 @@ const currentNumber = 0
 // the storage, end waits for that.
 func (s *Server) end(number int, why error) {
 	e := classify(why)
+	if e.event == fail && s.isExtra() {
+		e.event = finish // nobody can restart an extra, so it frees its storage for the next one
+	}
 	if !s.stop(number, e) || e.event != leave && e.event != finish {
 		return
 	}
@@ -129,6 +133,12 @@ func (s *Server) end(number int, why error) {
 		err = s.cfg.Store.Archive(e.problem, s.lastIndex())
 	}
 	s.finalize(why, err)
+}
+
+func (s *Server) isExtra() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.page.Host != raft.None
 }
 
 // endAndForce stops the incarnation with the given number, and creates the first server of a forced cluster.

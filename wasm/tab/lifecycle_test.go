@@ -305,6 +305,19 @@ func TestStorageFailsBetweenSaves(t *testing.T) {
 	})
 }
 
+func TestExtraEndsWhenItsStorageFails(t *testing.T) {
+	inRoom(t, func(t *testing.T, w *world) {
+		s := w.startFirst()
+		s.SetHost(s.id + 1)
+		aborted := errors.New("the browser aborted a write")
+		s.home.failStorage(aborted)
+		w.await("the server stops", func() bool { return s.State().Role == "stopped" })
+		if err := s.Restart(); !errors.Is(err, aborted) || s.home.archived {
+			t.Errorf("a restart returns %v, and the storage is archived: %t", err, s.home.archived)
+		}
+	})
+}
+
 // If another tab takes over this tab's server, this tab automatically rejoins as a new server, and does not archive the
 // old server's storage.
 func TestTakenServerRejoins(t *testing.T) {

@@ -3,6 +3,7 @@ package tab
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/url"
 	"strings"
 	"syscall/js"
@@ -27,6 +28,8 @@ type Page struct {
 	// Continues is set if the page starts this server by itself, in the room that it is already in: after a thaw, in
 	// place of a server that ended, or as an extra. Only the user's visits change the browser's default room.
 	Continues bool
+	// Recovers is set if this server replaces one whose storage has failed: see checkRecovery.
+	Recovers bool
 	// Storage is the name of the browser's storage: see disk.Open.
 	Storage  string
 	Settings view.Settings
@@ -68,6 +71,11 @@ func (p *Page) Open(observer func(view.Event)) (*Server, client.Room, error) {
 	if p.Volatile {
 		return p.openInMemory(observer)
 	}
+	if p.Recovers {
+		if room, err := p.checkRecovery(); err != nil {
+			return nil, room, err
+		}
+	}
 	d, c, err := p.openRoom()
 	if err == nil {
 		var s *Server
@@ -79,6 +87,28 @@ func (p *Page) Open(observer func(view.Event)) (*Server, client.Room, error) {
 		time.AfterFunc(retryPause, func() { p.Request("again", nil) })
 	}
 	return nil, c.Room, err
+}
+
+// checkRecovery finds out what has become of a storage that has failed. Browsers close it in the same way whether they
+// have deleted it or only lost its process. After a deletion the page must say so, and not store the room again.
+func (p *Page) checkRecovery() (client.Room, error) {
+	room, err := client.ParseFragment(p.Fragment)
+	if err != nil {
+		return room, err
+	}
+	var servers []disk.Server
+	d, err := disk.Open(p.Storage)
+	if err == nil {
+		defer d.Close()
+		servers, err = d.InRoom(room.ID())
+	}
+	switch {
+	case err == nil && len(servers) == 0:
+		return room, disk.ErrCleared
+	case err == nil || classify(err).event == pause || errors.Is(err, disk.ErrNewer):
+		return room, nil // Open waits for a busy or full storage, and explains a newer one
+	}
+	return room, fmt.Errorf("%w, %w: %w", disk.ErrClosed, view.ErrStaysClosed, err)
 }
 
 // openRoom opens the browser's storage, and returns the Config that all servers of the page share.

@@ -2,12 +2,9 @@ package e2e
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 
 	"tabraft/raft/testkit/tier"
-
-	"github.com/chromedp/cdproto/storage"
 )
 
 // storedWork is a JavaScript promise of the work that the lab has stored in IndexedDB.
@@ -160,7 +157,7 @@ func TestLabInTwoTabs(t *testing.T) {
 		one.waitWord("too old") // the tab keeps the text for the newer page
 	})
 	t.Run("the site's data is cleared", func(t *testing.T) {
-		mustCall(one, storage.ClearDataForOrigin, storage.ClearDataForOriginParams{Origin: strings.TrimSuffix(s.url, "/"), StorageTypes: "indexeddb"})
+		one.clearSiteData("indexeddb")
 		one.writeWord("sixth")
 	})
 	t.Run("the network has gone", func(t *testing.T) {

@@ -102,8 +102,8 @@ func TestDataDeleted(t *testing.T) {
 	tabs := r.openTabs(2)
 	link := tabs[0].state().Room.Link
 	for _, c := range []failure{
-		{name: "site data cleared", cause: "closed", words: "If the site's data was deleted, the tab is a new server then", fail: func(tb *tab) {
-			mustCall(tb, storage.ClearDataForOrigin, storage.ClearDataForOriginParams{Origin: strings.TrimSuffix(r.server.url, "/"), StorageTypes: "all"})
+		{name: "site data cleared", cause: "closed", words: "unless the site's data was deleted", fail: func(tb *tab) {
+			tb.clearSiteData("all")
 		}},
 		{name: "database deleted", cause: "cleared", words: "deleted from this browser", fail: func(tb *tab) {
 			tb.eval(deleteStored, nil)
@@ -131,6 +131,44 @@ func TestDataDeleted(t *testing.T) {
 			r.waitLeader(identityTimeout, 2, tabs...)
 		})
 	}
+}
+
+// When the user returns to a page, its server recovers from an aborted write, but not from a deletion.
+func TestServerRecoversWhenItsPageReturns(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	r := startRoom(t, browserOptions{})
+	tb := r.openTabs(1)[0]
+	before := tb.state().ID
+	r.put(tb, "color", "green")
+	failWhileHidden := func(fail func()) {
+		r.browser.open(blank).front()
+		waitTrue(t, tb, "the page to be hidden", spreadTimeout, "document.hidden")
+		fail()
+		waitState(t, "a failure", identityTimeout, func(s State) bool { return s.Problem == "storage" }, tb)
+		tb.front()
+	}
+
+	failWhileHidden(func() {
+		tb.failSaves("AbortError")
+		tb.eval(`void tabraft.put("color", "green").catch(() => {})`, nil)
+	})
+	r.waitLeader(identityTimeout, 1, tb)
+	r.waitAcked(tb)
+	if after := tb.state().ID; after != before {
+		t.Errorf("it was server %s and is now %s", before, after)
+	}
+
+	failWhileHidden(func() { tb.clearSiteData("all") })
+	waitText(t, tb, notice, "its data was deleted from this browser", identityTimeout)
+}
+
+// clearSiteData deletes some types of the data of the tab's origin.
+func (tb *tab) clearSiteData(types string) {
+	tb.t.Helper()
+	var origin string
+	tb.eval("location.origin", &origin)
+	mustCall(tb, storage.ClearDataForOrigin, storage.ClearDataForOriginParams{Origin: origin, StorageTypes: types})
 }
 
 // failInFlight makes a tab's storage fail while commands are in flight, and records the acknowledged commands in

@@ -97,7 +97,7 @@ func (t *tab) open() error {
 		d.Close()
 		return err
 	}
-	d.OnLost(func(err error) { t.notify("broken", err.Error()) })
+	d.OnLost(func(err error) { t.notify("broken", err.Error()+". Reload the tab") })
 	t.notify("remember", memory, t.ids[t.seat].String())
 	t.mesh = mesh.Open(mesh.Config{
 		Self: mesh.Peer{ID: t.ids[t.seat], Incarnation: mesh.NewIncarnation(rand.Uint64()), Kind: signaling.KindTab},

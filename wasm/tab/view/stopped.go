@@ -91,6 +91,9 @@ const (
 	CauseOther   = "other"
 )
 
+// ErrStaysClosed marks a closed storage that the page cannot open again. A deleted one would open, and be empty.
+var ErrStaysClosed = errors.New("and does not open again")
+
 // CauseOf classifies a storage error. Errors from package disk classify themselves.
 func CauseOf(why error) string {
 	var known interface{ StorageCause() string }
@@ -129,17 +132,19 @@ func explainStorageError(why error, share, again string) string {
 		return stopped + "the disk is full" + share + ". Everything that it acknowledged is safe. " +
 			"Delete what you do not need. " + again + " (" + why.Error() + ")"
 	case CauseCleared:
-		return stopped + "its data was deleted from this browser. \"Clear site data\" does that, and so does " +
-			"Safari if nobody visits the page for seven days. Without its votes and its log this server cannot " +
-			"come back. " +
+		return stopped + "its data was deleted from this browser. \"Clear site data\" does that, and so may a " +
+			"browser that is short of disk space. Without its votes and its log this server cannot come back. " +
 			"The others continue if they are a majority. Reload the tab to join as a new server. (" + why.Error() + ")"
 	case CauseTaken:
 		return stopped + "another tab of this browser runs it now. This tab joins as another server. If it does " +
 			"not, reload it. (" + why.Error() + ")"
 	case CauseClosed:
-		return stopped + "the browser closed its storage, as it does when the site's data is deleted or the disk " +
-			"fails. " + again +
-			" If the site's data was deleted, the tab is a new server then. (" + why.Error() + ")"
+		unless := " unless the site's data was deleted"
+		if errors.Is(why, ErrStaysClosed) {
+			unless = ""
+		}
+		return stopped + "the browser closed its storage, as a phone may do while its screen is locked. " +
+			"Reload the tab, which brings everything back" + unless + ". (" + why.Error() + ")"
 	case CauseBusy:
 		return "This server waits for the browser's storage, which is not responding. Probably another tab of " +
 			"this browser was stopped while it used the storage: " +

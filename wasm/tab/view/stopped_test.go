@@ -43,6 +43,19 @@ func TestMessagesOfAStoppedServer(t *testing.T) {
 	}
 }
 
+func TestStorageThatStaysClosedIsNotSaidToBeDeleted(t *testing.T) {
+	closed := causeError(CauseClosed)
+	for err, want := range map[error]string{
+		closed: "brings everything back unless the site's data was deleted.",
+		fmt.Errorf("%w, %w", closed, ErrStaysClosed): "brings everything back.",
+	} {
+		f := Facts{Kind: signaling.KindTab, Stopped: Stopped{Problem: Storage, Err: err}}
+		if s := f.State(); !strings.Contains(s.Reason, want) || s.Storage.Cause != CauseClosed {
+			t.Errorf("%v: %s: %q", err, s.Storage.Cause, s.Reason)
+		}
+	}
+}
+
 func TestTabReportsThatItRejoinsAutomatically(t *testing.T) {
 	for _, problem := range []Problem{Removed, Replaced, Copied, Restored} {
 		f := Facts{Kind: signaling.KindTab, Stopped: Stopped{Problem: problem, Resumes: true}}

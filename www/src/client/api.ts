@@ -701,6 +701,8 @@ export interface Page {
   hidden: boolean;
   /** Set if the page starts this server by itself, so that the room does not become the one used last. */
   continues?: boolean;
+  /** Set if this server replaces one whose storage has failed. It does not start if the room was deleted. */
+  recovers?: boolean;
   /** See Options.storage. */
   storage: string;
   quorum?: Options["quorum"];

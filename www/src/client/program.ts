@@ -49,9 +49,19 @@ export async function loadScript(...addresses: string[]): Promise<string> {
   return scriptOf(texts.join("\n"));
 }
 
+/** The text behind each URL of scriptOf. */
+const scriptTexts = new Map<string, string>();
+
 /** Returns a blob URL for a script, so that the page can also start Workers while offline. */
 export function scriptOf(text: string): string {
-  return URL.createObjectURL(new Blob([text], { type: "text/javascript" }));
+  const script = URL.createObjectURL(new Blob([text], { type: "text/javascript" }));
+  scriptTexts.set(script, text);
+  return script;
+}
+
+/** Returns a new URL for a result of scriptOf. WebKit loses all blobs when its network process ends. */
+export function renewScript(script: string): string {
+  return scriptOf(scriptTexts.get(script)!);
 }
 
 interface Policy {

@@ -46,8 +46,8 @@ const reasons: Record<string, string> = {
   "This invitation is damaged. Ask for it again, and copy all of it.": "stopped:link error:link",
   "This device was removed from the room.": "stopped:removed",
   "The browser cannot store this room. Free some space, allow this site to store data, and reload the page.":
-    "stopped:storage storage:full storage:denied storage:closed storage:damaged storage:other storage:taken " +
-    "error:storage",
+    "stopped:storage storage:full storage:denied storage:damaged storage:other storage:taken error:storage",
+  "The browser has closed this page's storage. Reload the page.": "storage:closed",
   "This site's data was deleted from the browser. Reload the page.": "storage:cleared",
   "This page no longer shows the same as the others. Reload it.": "error:diverged",
   // The last two claim no cause.

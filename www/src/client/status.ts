@@ -32,6 +32,7 @@ const byCode: Record<string, string> = {
 const byStorageCause: Record<string, string> = {
   busy: slowStorage,
   cleared: "This site's data was deleted from the browser. Reload the page.",
+  closed: "The browser has closed this page's storage. Reload the page.",
   newer: outdated,
 };
 

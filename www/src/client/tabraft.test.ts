@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { test } from "node:test";
 import type { Page, State, Tabraft } from "./api";
+import { scriptOf } from "./program";
 import { start } from "./tabraft";
 
 /** A Worker that only records its messages. */
@@ -66,7 +67,7 @@ const setUp = () => {
   dropClosedPages();
   IdleWorker.all = [];
   const server = start(
-    { script: "blob:", program: {} as WebAssembly.Module },
+    { script: scriptOf(""), program: {} as WebAssembly.Module },
     { signal: "", base: "http://localhost/", fragment: "#new", storage: "tabraft", settings: {}, extrasAtStart: false },
   );
   IdleWorker.all[0]!.tell({
@@ -200,6 +201,35 @@ for (const problem of ["crashed", "removed"]) {
     assert.equal(IdleWorker.all.length, 1);
     page.dispatchEvent(new Event("pagehide"));
   });
+}
+
+const show = (isVisible: boolean) =>
+  Object.assign(document, { hidden: !isVisible }).dispatchEvent(new Event("visibilitychange"));
+
+function failStorage(client: Tabraft, cause: string): void {
+  IdleWorker.all
+    .at(-1)!
+    .tell({ state: { ...client.state(), role: "stopped", problem: "storage", storage: { cause } } });
+}
+
+for (const cause of ["closed", "other", "cleared", "damaged", "denied", "newer", "full", "busy"]) {
+  const recovers = cause === "closed" || cause === "other";
+  for (const isReportedLate of [false, true]) {
+    const when = isReportedLate ? "after" : "before";
+    test(`a storage that is "${cause}" ${when} the page returns gets ${recovers ? "one" : "no"} recovery`, () => {
+      const client = setUp();
+      show(false);
+      if (!isReportedLate) failStorage(client, cause);
+      assert.equal(IdleWorker.all.length, 1);
+      show(true);
+      if (isReportedLate) failStorage(client, cause);
+      const started = () => IdleWorker.all.slice(1).map((server) => server.page.recovers);
+      assert.deepEqual(started(), recovers ? [true] : []);
+      failStorage(client, cause);
+      assert.deepEqual(started(), recovers ? [true] : []);
+      page.dispatchEvent(new Event("pagehide"));
+    });
+  }
 }
 
 for (const [how, write] of Object.entries({

@@ -4,6 +4,7 @@
 import type { Page, State } from "./api";
 import { Client } from "./client";
 import { Extras } from "./extras";
+import { renewScript } from "./program";
 import { rememberedInTab, rememberInTab } from "./web-storage";
 import { isRemoved } from "./status";
 import { Server, type ServerFiles } from "./server";
@@ -16,12 +17,14 @@ const closeGrace = 10;
 const leaderCloseGrace = 30;
 
 /** Why a page starts a server. "back" is a return from the back/forward cache. */
-type Cause = "first" | "back" | "thaw" | "again" | "extra";
+type Cause = "first" | "back" | "thaw" | "again" | "recovery" | "extra";
 
 /** Starts the server. The first "state" event means that the server is up, and an "end" event that it cannot run. */
 export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">): Client {
   let stop = (): void => {};
   let server: Server<string>;
+  /** Each return to the page allows one recovery. A suspended server may report its failure only after that return. */
+  let mayRecover = false;
   const extras = new Extras(parts);
   const ephemeral = new Map<string, object>();
   const client = new Client(() => {
@@ -33,12 +36,27 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
     extras.notify(name, args);
   };
   const listeners: [EventTarget, string, () => void][] = [
-    [document, "visibilitychange", () => notify("hidden", { on: document.hidden })],
+    [document, "visibilitychange", visibilityChanged],
     [window, "online", () => notify("retry")],
     [window, "pagehide", () => closeUntilReturn("back")], // the back/forward cache may restore the page
     // A frozen page would keep its servers locked, so that no other tab could take them over.
     [document, "freeze", () => staysStopped(client.state()) || closeUntilReturn("thaw")],
   ];
+
+  function visibilityChanged(): void {
+    notify("hidden", { on: document.hidden });
+    mayRecover = !document.hidden;
+    recoverIfNeeded();
+  }
+
+  /** iOS may abort a write, or end the storage's process, while the screen is locked. The data survives both. */
+  function recoverIfNeeded(): void {
+    if (!mayRecover || !wasInterrupted(client.state())) return;
+    stop();
+    extras.stop();
+    parts.script = renewScript(parts.script);
+    begin("recovery");
+  }
 
   /** Closes the page's servers before it stops running, and starts again when it returns. */
   function closeUntilReturn(cause: Cause): void {
@@ -57,14 +75,17 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
     const last = client.state(); // the state of the previous server, if there was one
     if (last?.room.link) page = { ...page, fragment: new URL(last.room.link).hash, settings: last.settings };
     const continues = Boolean(last?.room.link) && cause !== "back";
-    return { ...page, continues, hidden: document.hidden, memory: rememberedInTab() };
+    return { ...page, continues, recovers: cause === "recovery", hidden: document.hidden, memory: rememberedInTab() };
   }
 
   function begin(cause: Cause): void {
     server = new Server<string>(
       parts,
       { ...now(cause), ephemeral: Object.fromEntries(ephemeral) },
-      (batch) => client.receive(batch),
+      (batch) => {
+        client.receive(batch);
+        recoverIfNeeded();
+      },
       (details) => {
         stop();
         extras.notify("leave");
@@ -75,11 +96,12 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
       },
     );
     stop = () => {
+      mayRecover = false;
       server.stop();
       for (const [target, event, fn] of listeners) target.removeEventListener(event, fn);
     };
     for (const [target, event, fn] of listeners) target.addEventListener(event, fn);
-    client.open((calls) => server.post(calls), cause === "back" || cause === "thaw");
+    client.open((calls) => server.post(calls), ["back", "thaw", "recovery"].includes(cause));
   }
 
   client.on("remember", ({ key, value }) => rememberInTab(key, value));
@@ -118,6 +140,11 @@ function onReturn(returned: () => void): () => void {
 /** Reports whether somebody has stopped the server on purpose, which a thaw must not undo. */
 function staysStopped(state?: State): boolean {
   return state !== undefined && (state.problem === "crashed" || isRemoved(state));
+}
+
+/** Reports whether a server has run, and was stopped by a failure of its storage that may have passed. */
+function wasInterrupted(state?: State): boolean {
+  return state?.problem === "storage" && state.id !== "" && ["closed", "other"].includes(state.storage.cause);
 }
 
 /** Reports whether one of this page's servers is the leader. */
