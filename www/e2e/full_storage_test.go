@@ -105,3 +105,53 @@ func TestTeacherIsWarnedWithoutSpace(t *testing.T) {
 	teacher, _ := b.openClass(s.url)
 	waitText(t, teacher, "body", "This browser cannot store the class", loadTimeout)
 }
+
+// When the disk runs low, Chromium deletes a site's databases, and keeps its localStorage.
+func TestLabAfterItsDatabaseWasDeleted(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	const loss = ".notice-line.loss"
+	s, b := startServer(t), startBrowser(t, browserOptions{})
+	other := b.open(s.url + "healthz")
+	tb := b.openLab(s.url)
+	evictWhileClosed := func() {
+		tb.close()
+		other.clearSiteData("indexeddb")
+		tb = b.openLab(s.url)
+	}
+	wantWithout := func(word string) {
+		t.Helper()
+		waitTrue(t, tb, "files without "+word, loadTimeout, fmt.Sprintf(`(async () =>
+			[lab.files(), (await %s).files].flat().every(({ text }) => !text.includes(%q)))()`, storedWork, word))
+	}
+
+	tb.writeWord("three weeks")
+	waitTrue(t, tb, "no notice on a first visit", loadTimeout, firstMatch(loss)+" === null")
+	evictWhileClosed()
+	waitText(t, tb, loss, "Your files were restored", loadTimeout)
+	tb.waitWord("three weeks")
+	tb.waitStored("three weeks")
+	wantReadable(t, tb, "lab, restored")
+	tb.labPress(loss, "Dismiss")
+
+	tb.clearSiteData("indexeddb")
+	tb.writeWord("while open")
+	waitText(t, tb, loss, "the earlier versions are gone", loadTimeout)
+
+	tb.fileMenu("the course's empty skeleton")
+	wantWithout("while open")
+	evictWhileClosed()
+	tb.waitFiles("raft.go util.go persister.go")
+
+	tb.writeWord("of Mia")
+	other.eval(`localStorage.setItem("tabraft.afresh", JSON.stringify({ at: Date.now(), codeOf: "Mia" }))`, nil)
+	wantWithout("of Mia")
+	evictWhileClosed()
+	wantWithout("of Mia")
+
+	tb.eval(`lab.write("large.go", "package raft\n" + ("// " + "x".repeat(100) + "\n").repeat(5000))`, nil)
+	tb.writeWord("too large")
+	evictWhileClosed()
+	wantWithout("too large")
+	waitText(t, tb, loss, "There was no room for a second copy", loadTimeout)
+}

@@ -25,10 +25,23 @@ export function rememberedAs<T extends object>(name: string, otherwise: T): T {
 /** Stores a value in localStorage. */
 export function remember(name: string, value: string): void {
   try {
-    localStorage.setItem(name, value);
+    setItem(name, value);
     fallback.delete(name);
   } catch {
     fallback.set(name, value);
+  }
+}
+
+/** The name of the lab's spare copy of the work, which is emptied when any other value needs its space. */
+export const spareCopyKey = "tabraft.spare-copy";
+
+function setItem(name: string, value: string): void {
+  try {
+    localStorage.setItem(name, value);
+  } catch (error) {
+    if (!localStorage.getItem(spareCopyKey)) throw error;
+    localStorage.setItem(spareCopyKey, "");
+    localStorage.setItem(name, value);
   }
 }
 

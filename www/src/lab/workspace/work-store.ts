@@ -5,9 +5,11 @@
 //
 // A page that is unloading has no time for a transaction, so it stashes its work in sessionStorage.
 //
-// Several tabs can edit at once: see sync.ts.
+// Several tabs can edit at once: see sync.ts. If the browser deletes the database, a copy stands in for "now": see
+// spare-copy.ts.
 
 import { Database } from "./indexed-db";
+import { hadWork, readSpareCopy, writeSpareCopy } from "./spare-copy";
 import type { EditedFile } from "../editor/files";
 import type { SourceFile } from "../editor/source";
 import type { KeptGaps } from "../gaps/gaps";
@@ -119,16 +121,36 @@ export interface SharedStore {
 
 export class WorkStore implements SharedStore {
   #database = new Database("tabraft-work", "work");
+  /** Set from the report of a loss until the database has the work again. */
+  #hasReportedLoss = false;
 
-  update(change: Parameters<SharedStore["update"]>[0]): Promise<void> {
-    return this.#database.run("readwrite", (store) => {
+  /** `lost` is called when the browser turns out to have deleted the work and its versions. */
+  constructor(readonly lost: (hasCopy: boolean) => void) {}
+
+  /** Returns the work that the database has, or else its copy. */
+  #orCopy(found: Stored | undefined): Stored | undefined {
+    if (found || !hadWork()) return found;
+    const copy = readSpareCopy();
+    if (!this.#hasReportedLoss) this.lost(copy !== undefined);
+    this.#hasReportedLoss = true;
+    return copy;
+  }
+
+  async update(change: Parameters<SharedStore["update"]>[0]): Promise<void> {
+    await this.#database.run("readwrite", (store) => {
       const request = store.get("now");
       request.onsuccess = () => {
-        const { work, versions = [] } = change(request.result as Stored | undefined) ?? {};
+        const found = request.result as Stored | undefined,
+          stored = this.#orCopy(found);
+        const { work = stored, versions = [] } = change(stored) ?? {};
+        if (!work) return;
+        // The transaction orders the tabs' copies. After it, a closing page could leave one with deleted files.
+        writeSpareCopy(work);
         if (versions.length > 0) putVersions(store, versions);
-        if (work) store.put(work, "now");
+        if (work !== found) store.put(work, "now");
       };
     });
+    this.#hasReportedLoss = false;
   }
 
   /** Stores a version of the work, unless it equals the newest stored version. */
@@ -153,7 +175,7 @@ export class WorkStore implements SharedStore {
     await this.#database.run("readonly", (store) => {
       const request = store.get("now");
       request.onsuccess = () => {
-        found = request.result as typeof found;
+        found = this.#orCopy(request.result as typeof found);
       };
     });
     return found;

@@ -14,6 +14,7 @@ import { causeOf, NewerData } from "./indexed-db";
 import { folderOf } from "./file-names";
 import { follow } from "./follow";
 import { showIntroduction } from "../gaps/introduction";
+import { lossNotice } from "./loss-notice";
 import type { Model } from "../model";
 import { folderOfGap, guidedServices, partOf } from "../gaps/services";
 import type { Reader } from "./reader";
@@ -63,7 +64,8 @@ export function showsFolder(): boolean {
 export class Workspace {
   /** The folder that `tabraft lab serve` serves, whose files are edited in an external editor. Otherwise "". */
   folder = "";
-  #store = new WorkStore();
+  #store = new WorkStore((hasCopy) => this.#reportLoss(hasCopy));
+  #lossNotice: HTMLElement | undefined;
   /** The earlier versions, the newest first. */
   versions: Version[] = [];
   readonly versionsChanged = new Emitter();
@@ -196,6 +198,7 @@ export class Workspace {
     this.model.gaps.restore({ right: {}, chosen: 0 });
     await this.#persist(true);
     noteCodeSetAside();
+    this.#lossNotice?.remove(); // it was about the previous student's work
     this.#isStartingAfresh = false;
     return true;
   }
@@ -507,6 +510,15 @@ export class Workspace {
       " ",
       button("Dismiss", () => this.say("")),
     );
+  }
+
+  #reportLoss(hasCopy: boolean): void {
+    this.#lossNotice?.remove();
+    const hasFiles = !this.model.files.empty;
+    this.#lossNotice = lossNotice(hasCopy ? "restored" : hasFiles ? "open" : "gone", () => this.download());
+    this.linkNotice.after(this.#lossNotice);
+    this.#loadVersions().catch(() => {}); // the next version retries
+    this.#channel?.postMessage("version");
   }
 
   #reportStorageError(error: unknown): void {

@@ -1,0 +1,21 @@
+// The notice that the browser has deleted the stored work. It has a line of its own, so that no other one replaces it.
+
+import { button, h } from "../../ui/dom";
+
+/** What has become of the student's files. */
+const outcomes = {
+  restored: "Your files were restored, but the earlier versions are gone.",
+  open: "This tab still has your files, but the earlier versions are gone.",
+  gone: "There was no room for a second copy. If you have saved your work as a file, drop it on this page.",
+};
+
+export function lossNotice(outcome: keyof typeof outcomes, saveAsFile: () => void): HTMLElement {
+  const notice: HTMLElement = h(
+    "p",
+    { class: "notice-line loss", role: "alert", "data-state": "failed" },
+    `This browser has deleted your stored work, probably for lack of disk space. ${outcomes[outcome]} `,
+    ...(outcome === "gone" ? [] : [button("Save as a file", saveAsFile), " "]),
+    button("Dismiss", () => notice.remove()),
+  );
+  return notice;
+}

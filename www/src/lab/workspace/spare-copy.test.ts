@@ -1,0 +1,52 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { remember, spareCopyKey } from "../../client/web-storage";
+import { hadWork, maxCopyLength, readSpareCopy, writeSpareCopy } from "./spare-copy";
+import type { Stored } from "./work-store";
+
+/** Installs an empty localStorage that has room for some characters. */
+function useStorage(quota: number): Map<string, string> {
+  const values = new Map<string, string>();
+  const storage = {
+    getItem: (name: string) => values.get(name) ?? null,
+    setItem(name: string, value: string) {
+      if ([...new Map(values).set(name, value).values()].join("").length > quota) throw new Error("full");
+      values.set(name, value);
+    },
+  };
+  Object.defineProperty(globalThis, "localStorage", { value: storage, configurable: true });
+  return values;
+}
+
+function workOf(length: number): Stored {
+  return { files: [{ name: "raft.go", text: "x".repeat(length) }], open: "raft.go", results: [], page: 1 };
+}
+
+test("work that does not fit leaves a mark, and no outdated copy", () => {
+  for (const [quota, length] of [
+    [Infinity, maxCopyLength],
+    [1000, 1000],
+  ] as const) {
+    useStorage(quota);
+    assert.equal(hadWork(), false);
+    writeSpareCopy(workOf(1));
+    assert.deepEqual(readSpareCopy(), workOf(1));
+    writeSpareCopy(workOf(length));
+    assert.deepEqual([hadWork(), readSpareCopy()], [true, undefined]);
+  }
+});
+
+test("the copy gives way to a class that needs all the space", () => {
+  const values = useStorage(1000),
+    large = "x".repeat(1000);
+  writeSpareCopy(workOf(500));
+  remember("class", large);
+  assert.deepEqual([values.get("class"), hadWork()], [large, true]);
+});
+
+test("a damaged copy counts as lost work", () => {
+  for (const text of ["{", "null", "[]", '{"files":1}']) {
+    useStorage(Infinity).set(spareCopyKey, text);
+    assert.deepEqual([hadWork(), readSpareCopy()], [true, undefined]);
+  }
+});

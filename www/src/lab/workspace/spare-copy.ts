@@ -1,0 +1,34 @@
+// A second copy of the stored work. When the disk runs low, Chromium deletes a site's databases, but not its
+// localStorage. Work that does not fit leaves an empty value, so that its loss is not taken for a first visit.
+
+import { remembered, rememberedAs, spareCopyKey } from "../../client/web-storage";
+import type { Stored } from "./work-store";
+
+/** In characters. It is a tenth of Chromium's localStorage, and about ten times a finished Raft. */
+export const maxCopyLength = 500_000;
+
+/** Replaces the copy. It omits the results and the undo histories, which can be much larger than the code. */
+export function writeSpareCopy(work: Stored): void {
+  const files = work.files.map(({ name, text }) => ({ name, text })),
+    copy = JSON.stringify({ ...work, files, results: [] });
+  if (copy.length > maxCopyLength || !tryToStore(copy)) tryToStore("");
+}
+
+function tryToStore(value: string): boolean {
+  try {
+    localStorage.setItem(spareCopyKey, value);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Reports whether this browser has stored work before, even if it has no copy of it. */
+export function hadWork(): boolean {
+  return remembered(spareCopyKey) !== null;
+}
+
+export function readSpareCopy(): Stored | undefined {
+  const copy = rememberedAs<Partial<Stored>>(spareCopyKey, {});
+  return Array.isArray(copy.files) ? (copy as Stored) : undefined;
+}
