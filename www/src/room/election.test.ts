@@ -36,7 +36,9 @@ function after({ election, bear = {}, recordedBear, closedAt, news, voters = "BF
       term: 5,
       events,
       omitted: 0,
-      servers: servers.map((server) => ({ ...server, voter: voters.includes(server.id) })),
+      servers: servers
+        .filter(({ id }) => `BFO${voters}`.includes(id))
+        .map((server) => ({ ...server, voter: voters.includes(server.id) })),
     };
   return { state, record };
 }
@@ -69,12 +71,22 @@ test("the cause does not depend on what the old leader has done since the electi
 });
 
 test("a server that has missed the election does not blame it on a connection that has closed", async () => {
-  for (const [voters, atMs, cause] of [
-    ["BFO", 50, undefined],
-    ["BOX", 50, "went away"],
-    ["BOX", 9000, undefined],
-  ] as const)
-    assert.equal((await summary({ closedAt: 30, voters, news: { type: "AppendEntries", atMs } }))!.cause, cause);
+  assert.equal((await summary({ closedAt: 30, news: { type: "AppendEntries", atMs: 50 } }))!.cause, undefined);
+});
+
+test("beyond three servers, the summary says only who was elected", async () => {
+  assert.equal((await summary({ closedAt: 30, voters: "BFOX" }))!.headline, "Owl was elected in term 5.");
+});
+
+test("the old leader is named after a partition only if that has cut off nobody else", async () => {
+  for (const [peer, previous] of [
+    ["B", "B"],
+    ["O", undefined],
+  ] as const) {
+    const { state, record } = after({});
+    record.events.push({ ...record.events[1]!, peer, lost: true });
+    assert.equal((await new LastElection().follow(state, async () => record))!.previous, previous);
+  }
 });
 
 test("the time for which a server was cut off is not called the duration of the failover", async () => {

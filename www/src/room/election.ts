@@ -104,16 +104,11 @@ function summarize(election: Election, record: ElectionRecord, state: State): El
     tally = addsUp ? `Votes: ${electors} (${votes.length} of ${voters.length}).` : "A majority voted for it.";
   const elected = `${name(leader)} was elected in term ${term}.`,
     facts = { election, record, self: state.id, electors };
-  const { previous } = election,
-    cause = causeOf(election, record, state.id);
-  // If this server has not seen how the previous leader's time ended, it may have missed a whole leader after that.
-  const knowsPrevious = cause || handover ? hasSeenTermBefore(record) : hasSeenLeaderBefore(record);
-  // The winner may have missed a leader too, and then reports an earlier one.
-  const lastSeenLeader = lastLeaderIn(record, state.id);
-  const isDisputed = lastSeenLeader !== undefined && lastSeenLeader !== previous;
-  if (!knowsPrevious || isDisputed)
+  if (!knowsPrevious(election, record, state.id))
     return { ...facts, previous: undefined, cause: undefined, headline: elected, details: tally };
 
+  const { previous } = election,
+    cause = causeOf(election, record, state.id);
   const fate = handover ? "handed over leadership" : (cause ?? "lost its leadership");
   const headline =
     leader === previous
@@ -124,15 +119,24 @@ function summarize(election: Election, record: ElectionRecord, state: State): El
   return { ...facts, previous, cause, headline, details };
 }
 
+/** In a larger room, a majority can elect a leader of which neither this server nor the next winner ever hears. */
+export const maxServersForHistory = 3;
+
+/**
+ * Reports whether the server `self` can confirm whom the winner has replaced. The only partition that allows this is
+ * the tour's, which cuts off that leader alone.
+ */
+function knowsPrevious({ previous }: Election, record: ElectionRecord, self: string): boolean {
+  const { servers, events } = record;
+  const hasOtherPartition = self !== previous && events.some(({ lost, peer }) => lost && peer !== previous);
+  if (servers.length > maxServersForHistory || hasOtherPartition) return false;
+  return hasSeenTermBefore(record) && lastLeaderIn(record, self) === previous;
+}
+
 /** Reports whether a record shows the leader or a campaign of the term before the winner's. */
 function hasSeenTermBefore({ term, events }: ElectionRecord): boolean {
   const showsTerm = ({ type, lost }: ElectionEvent) => !lost && !type.includes("PreVote");
   return events.some((event) => event.term === term - 1 && showsTerm(event));
-}
-
-/** Reports whether a record shows the leader of the term before the winner's. */
-function hasSeenLeaderBefore({ term, events }: ElectionRecord): boolean {
-  return events.some((event) => event.term === term - 1 && event.type === "AppendEntries");
 }
 
 /** Returns the newest leader before the winner's term that the record of the server `self` shows. */
@@ -153,7 +157,7 @@ function causeOf(election: Election, record: ElectionRecord, self: string): Elec
       winnerWasAway = events.some(({ peer, kind }) => peer === leader && kind === "opened");
     return wasCut && !winnerWasAway ? "was cut off" : undefined;
   }
-  if (hasGoneBefore(election, record, self)) return "went away";
+  if (hasGoneBefore(election, record)) return "went away";
   return servers.some(({ id, cut, connected }) => id === previous && cut && connected) ? "was cut off" : undefined;
 }
 
@@ -161,13 +165,10 @@ function causeOf(election: Election, record: ElectionRecord, self: string): Elec
  * Reports whether the previous leader's connection is known to have closed before the election. A server that was cut
  * off from the winner cannot know: it may have followed the previous leader long after that was replaced.
  */
-function hasGoneBefore({ previous, term, durationMs }: Election, record: ElectionRecord, self: string): boolean {
+function hasGoneBefore({ previous, term, durationMs }: Election, record: ElectionRecord): boolean {
   const [first] = record.events;
   if (first?.peer !== previous) return false;
   const inTime = record.events.filter(({ atMs }) => atMs <= first.atMs + durationMs + clockSlack);
   if (!inTime.some(({ kind, peer }) => kind === "closed" && peer === previous)) return false;
-  // A voter is asked for its vote. Any other server first hears of the winner when the election is over.
-  const isVoter = record.servers.some(({ id, voter }) => id === self && voter);
-  if (isVoter) return record.events.some((event) => event.type === "RequestVote" && event.term === term && !event.lost);
-  return inTime.some((event) => event.type === "AppendEntries" && event.term === term);
+  return record.events.some((event) => event.type === "RequestVote" && event.term === term && !event.lost);
 }

@@ -1,7 +1,8 @@
 // What the tour says during a partition. Reports cross it, so each tab knows the roles on all sides.
 
 import type { Member, State } from "../client/api";
-import { isAway, isLeader, namesOf, reachesMajority, shareOfVoters } from "../ui/labels";
+import { isAway, isLeader, namesOf } from "../ui/labels";
+import { maxServersForHistory } from "./election";
 import { groupOf } from "./network";
 
 export interface Partition {
@@ -28,33 +29,14 @@ export function partitionOf(state: State): Partition | undefined {
   return { majority, minority, hasOldLeader: majority.length > 0 && minority.length > 0 && hasLostLeader };
 }
 
-export function describePartition(partition: Partition, state: State): { title: string; text: string } {
-  const { majority, minority, hasOldLeader } = partition;
-  if (hasOldLeader) {
-    const stuck = `${namesOf(minority)} cannot reach a majority to commit anything${fateOfOldLeader(minority, state)}.`;
-    return { title: "Only a majority goes on", text: `${newsOfMajority(majority, state)} ${stuck}`.trim() };
-  }
-  const title = "Heal the partition",
+/** Tells what has followed the tour's cutting off of a leader. It returns "" where a tab may have missed a part. */
+export function storyOfCut({ majority, minority }: Partition, state: State): string {
+  if (state.members.length > maxServersForHistory) return "";
+  const stuck = `${namesOf(minority)} cannot reach a majority to commit anything${fateOfOldLeader(minority, state)}.`,
     leader = majority.find(isLeader);
-  // A tab that is cut off misses changes of the voters, so it cannot count them on another side.
-  if (majority.length === 0 || leader?.blocked) {
-    const hasLearners = !state.members.every(isVoter); // they may be about to give this side a majority
-    return { title, text: hasLearners ? "" : "This tab's side has no majority, so it cannot commit anything." };
-  }
-  const without = minority.length > 0 ? ` without ${namesOf(minority)}` : "";
-  return { title, text: leader && reachesMajority(state) ? `The leader still reaches a majority${without}.` : "" };
-}
-
-function newsOfMajority(majority: readonly Member[], state: State): string {
-  const leader = majority.find(isLeader);
-  if (!leader) return "";
-  if (leader.blocked) return `A majority has elected ${leader.name}, which is on the other side.`;
-  // A tab that is cut off, or has missed a term, may not know who the voters are.
-  const hasMissedTerm = majority.some(({ term }) => term > state.term);
-  if (!reachesMajority(state) || hasMissedTerm) return "";
-  // Some of these servers may have joined after the election.
-  const who = majority.length > 2 ? shareOfVoters(majority.length, state) : namesOf(majority);
-  return `${who} are a majority, so they go on with a newly elected leader, ${leader.name}.`;
+  if (!leader) return stuck;
+  if (leader.blocked) return `A majority has elected ${leader.name}, which is on the other side. ${stuck}`;
+  return `${namesOf(majority)} are a majority, so they go on with a newly elected leader, ${leader.name}. ${stuck}`;
 }
 
 /** Returns the end of the sentence about the minority, or "" if nothing is known of an old leader in it. */

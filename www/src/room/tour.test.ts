@@ -121,10 +121,10 @@ test("the tour follows a visitor who closes the leader without writing first", (
   assert.match(stepAt("begun", { closed: "C" }).text, /each running server/);
 });
 
-test("the step after closing the leader offers the replay, and names the leader that was closed last", () => {
-  const step = stepAt("sent", { servers: "ABCDE", leader: "D", previous: "C", closed: "BC", writes: 1 });
-  assert.match(step.text, /elected D in place of C.*starts a new term.*“w0” survived/);
-  assert.equal(step.replay?.election.leader, "D");
+test("the step after closing the leader offers the replay, and names the leader that was closed", () => {
+  const step = stepAt("sent", { ...afterElection, closed: "B", writes: 1 });
+  assert.match(step.text, /elected C in place of B.*starts a new term.*“w0” survived/);
+  assert.equal(step.replay?.election.leader, "C");
 });
 
 test("the second write differs from the first", () => {
@@ -229,35 +229,28 @@ test("the tour says that the old leader has stepped down only when it has", () =
   assert.doesNotMatch(text({ servers: "ABCDE", ...afterElection, closed: "B", cut: "E" }), /old leader/);
 });
 
-test("servers that may have joined after an election are not said to have voted", () => {
-  assert.doesNotMatch(stepAt("cut", { servers: "ABCDE", ...afterElection, cut: "B" }).text, /they have elected/);
-});
-
 test("a server that is closed behind a partition does not count for its side", () => {
   assert.equal(stepAt("cut", { leader: "", cut: "A", closed: "C" }).title, "Heal the partition");
 });
 
-test("in a room with learners, the tour does not say that a side has no majority", () => {
-  const scene = sceneOf({ servers: "ABCD", writes: 2, cut: "A" });
-  assert.match(followTour(scene)!.text, /no majority/);
-  scene.state.members[3]!.voter = false;
-  scene.state.members[2]!.voter = false;
-  assert.doesNotMatch(followTour(scene)!.text, /no majority/);
+test("in a large room, or during a partition that it has not asked for, the tour says only who leads", () => {
+  const rule = "Only a side with a majority can commit anything.";
+  for (const [stage, servers] of [
+    ["cut", "ABCD"],
+    ["sent", "ABC"],
+  ] as const) {
+    assert.equal(stepAt(stage, { servers, ...afterElection, cut: "B" }).text, `C leads. ${rule}`);
+    assert.equal(stepAt(stage, { servers, leader: "C", previous: "A", cut: "A" }).text, rule);
+  }
 });
 
-test("a tab that may have missed a change of the voters counts no majority", () => {
-  assert.match(stepAt("failover", { writes: 2, cut: "A" }).text, /^This tab's side has no majority/);
+test("a leader that the tour has cut off is told who leads on the other side", () => {
   assert.match(stepAt("cut", { leader: "C", previous: "A", cut: "A" }).text, /^A majority has elected C, which is on/);
-  const scene = sceneOf({ ...afterElection, cut: "B" });
-  assert.match(followTour(scene)!.text, /are a majority/);
-  scene.state.members[2]!.term = 9;
-  assert.doesNotMatch(followTour(scene)!.text, /are a majority/);
 });
 
-test("a leader that lacks one majority of a joint configuration is not said to reach a majority", () => {
-  begin("failover");
-  const scene = sceneOf({ writes: 2, cut: "C" });
-  assert.match(followTour(scene)!.text, /still reaches a majority/);
-  scene.state.quorum.alive = 1;
-  assert.doesNotMatch(followTour(scene)!.text, /still reaches a majority/);
+test("the tour goes on after an election of which it cannot say whom the winner has replaced", () => {
+  begin("sent");
+  const scene = sceneOf({ servers: "ABCDE", ...afterElection, closed: "B", writes: 1 });
+  scene.election!.previous = undefined;
+  assert.match(followTour(scene)!.text, /^A majority elected C\. /);
 });

@@ -10,7 +10,7 @@ import { hasUnlistedLeader, isAway, mayReopen, nameOf, namesOf, reachesMajority,
 import type { ElectionSummary } from "./election";
 import { pausedTabsText } from "./phone";
 import type { RecentCommands } from "./recent-commands";
-import { describePartition, partitionOf } from "./tour-partition";
+import { partitionOf, storyOfCut, type Partition } from "./tour-partition";
 
 /** The storage key of the stage. Its name and values are in visitors' browsers, so they must not change. */
 const key = "tabraft.welcome";
@@ -124,7 +124,7 @@ function advance(stage: OpenStage, scene: Scene): OpenStage {
 function stepOf(stage: OpenStage, scene: Scene): Step {
   const { state } = scene,
     number = { begun: state.quorum.voters < minVoters ? 1 : 2, sent: 3, missed: 5, failover: 6, cut: 6 }[stage];
-  const obstacle = obstacleOf(scene);
+  const obstacle = obstacleOf(stage, scene);
   if (obstacle) return { number, ...obstacle };
   if (stage === "cut") return closingWords;
   const missingTabs = missingTabsOf(state);
@@ -144,14 +144,14 @@ function stepOf(stage: OpenStage, scene: Scene): Step {
 type Detour = Omit<Step, "number">;
 
 /** Returns the step for a tab that is not part of a working cluster, or whose cluster is partitioned. */
-function obstacleOf(scene: Scene): Detour | undefined {
+function obstacleOf(stage: OpenStage, scene: Scene): Detour | undefined {
   const { state } = scene,
     partition = partitionOf(state);
   if (state.role === "stopped")
     return { title: "This server has stopped", text: "The tour goes on in any tab whose server runs." };
   if (state.leaving) return { title: "This server is being removed", text: "The tour goes on in any other tab." };
   if (state.role === "joining" || state.role === "learner") return { title: "Joining the cluster…", text: "" };
-  if (partition) return { ...describePartition(partition, state), action: { kind: "heal" } };
+  if (partition) return duringPartition(stage, partition, state);
   if (hasQuorum(state)) return undefined;
   if (state.problem === "no-quorum" && state.members.some(isAway)) {
     const majority = shareOfVoters(state.quorum.needed, state);
@@ -159,6 +159,14 @@ function obstacleOf(scene: Scene): Detour | undefined {
   }
   if (hasUnlistedLeader(state)) return { title: "The members are changing…", text: "" };
   return { title: "Waiting for a leader…", text: "" };
+}
+
+function duringPartition(stage: OpenStage, partition: Partition, state: State): Detour {
+  const action = { kind: "heal" } as const,
+    leader = hasQuorum(state) ? `${leaderName(state)} leads. ` : "",
+    text = `${leader}Only a side with a majority can commit anything.`;
+  if (stage !== "cut" || !partition.hasOldLeader) return { title: "Heal the partition", text, action };
+  return { title: "Only a majority goes on", text: storyOfCut(partition, state) || text, action };
 }
 
 /** Returns the step that asks for more tabs, until there are enough voters and each has a tab of its own. */
@@ -203,11 +211,12 @@ function afterClosing({ state, commands, election }: Scene, closed: Member): Ste
   const write = commands.newestCommitted(),
     survived =
       write && write.term < state.term ? ` “${write.text}” survived, because a server without it cannot win.` : "";
+  const inPlace = election!.previous ? ` in place of ${closed.name}` : "";
   return {
     number: 4,
     title: "Replay, then write",
     text:
-      `A majority elected ${leaderName(state)} in place of ${closed.name}. ` +
+      `A majority elected ${leaderName(state)}${inPlace}. ` +
       `Each election starts a new term, which is the number in a server's circle.${survived}`,
     action: { kind: "enter", line: write ? secondWrite(write.text) : "put color green" },
     replay: election!,
@@ -273,9 +282,9 @@ function hasQuorum(state: State): boolean {
   return reachesMajority(state) && state.members.some(({ id, reachable }) => id === state.leader && reachable);
 }
 
-/** Returns the server that the current leader has replaced, if it is away. */
+/** Returns the last leader that the current one knows of, if it is away. Another may have led in between. */
 function closedLeader({ state, election }: Scene): Member | undefined {
-  return state.members.find((member) => member.id === election?.previous && isAway(member));
+  return state.members.find((member) => member.id === election?.election.previous && isAway(member));
 }
 
 /** Reports whether a member is known to lack the newest committed command. */

@@ -68,6 +68,7 @@ function tourClaims(truth: Truth, ring: Screen["ring"]): Claims {
     "Restart NAME|NAME has crashed": ({ servers }) => places[servers[0]!]?.runs === false,
     "NAMES (has no tab|have no tabs)": ({ servers }) => servers.every((id) => places[id]?.isExtra),
     "would leave no majority": () => leader !== undefined && !truth.isMajority(truth.survivorsOf(leader)),
+    "A majority elected NAME": ({ servers }) => servers[0] === leader,
     "elected NAME in place of NAME": ({ servers: [a, b] }) => a === leader && b === previous && isAbsent(b!),
     "N of N (servers|voters) are a majority": ({ numbers: [n, of] }) =>
       n === voters.filter((id) => winners.includes(id)).length && of === voters.length,
@@ -77,9 +78,6 @@ function tourClaims(truth: Truth, ring: Screen["ring"]): Claims {
     "Too few servers are left": () => leader === undefined && !truth.isMajority(running),
     "which takes N of N": ({ numbers: [needed, of] }) => needed === Math.floor(of! / 2) + 1,
     "This server has stopped": () => isAbsent(self),
-    "The leader still reaches a majority": () => leader !== undefined,
-    "a majority without NAMES": ({ servers }) => servers.every((id) => losers.includes(id)),
-    "This tab's side has no majority": () => !winners.includes(self),
     "NAMES are a majority": ({ servers }) => truth.isMajority(servers) && servers.every((id) => winners.includes(id)),
     "with a newly elected leader, NAME": ({ servers }) => servers[0] === leader,
     "NAME, which is on the other side": ({ servers: [id] }) => truth.leads(id!) && !truth.sideOf(self).includes(id!),

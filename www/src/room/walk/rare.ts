@@ -55,6 +55,14 @@ export const rareWalks: readonly { seed: number; text: string }[] = [
       "open:0,obey:2,reload:3:hasty,obey:0:hasty,obey:4,close:2:hasty,obey:0,obey:0,crash:3,linger:4,close:2,cut:6," +
       "write:0:hasty,close:1:hasty,open:0,obey:0:hasty,open:0,crash:3,obey:4,restart:4:hasty,write:0:hasty,crash:0",
   },
+  // In a large room, both a voter and the winner may miss a leader.
+  {
+    seed: 9014760225,
+    text:
+      fiveTabs +
+      "open:0,open:0,cut:0,heal:2,snapshot:3,transfer:0,close:3,linger:2,split:0,reload:0,close:0,reload:0,cut:3," +
+      "toggle-pre-vote:5,reload:4,close:0:hasty,heal:0:hasty,restart:5:hasty,heal:6,heal:1",
+  },
   // A partition changes while learners replace closed voters.
   {
     seed: 9014760259,
