@@ -269,12 +269,15 @@ func (tb *firefoxTab) click(selector string) {
 func (tb *firefoxTab) press(keys string) {
 	tb.t.Helper()
 	var actions []object
-	for _, key := range strings.NewReplacer("\r", "\uE007", "\x1b", "\uE00C").Replace(keys) { // WebDriver's codes
+	for _, key := range webDriverKeys.Replace(keys) {
 		actions = append(actions, object{"type": "keyDown", "value": string(key)},
 			object{"type": "keyUp", "value": string(key)})
 	}
 	tb.perform("key", actions...)
 }
+
+// webDriverKeys replaces Enter and Escape by their codes in WebDriver.
+var webDriverKeys = strings.NewReplacer("\r", "\uE007", "\x1b", "\uE00C")
 
 // perform sends the actions of one input device, "pointer" or "key".
 func (tb *firefoxTab) perform(device string, actions ...object) {

@@ -2,8 +2,10 @@ package e2e
 
 import (
 	"fmt"
+	"os"
 	"testing"
 
+	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
 
@@ -70,4 +72,27 @@ func TestStorageFaults(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestLabRoomWithTheErrorsOfWebKit(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	source, err := os.ReadFile("../../wasm/tab/testdata/webkit_errors.js")
+	must.Succeed(t, err)
+	b, asWebKit := startBrowser(t, browserOptions{}), openOptions{server: string(source)}
+	first := b.openWith(startServer(t).url+"lab/room/#new", asWebKit)
+	second := b.openWith(first.roomLink()+"&server=0", asWebKit) // asks for the seat whose files are locked
+	second.roomLink()
+	if s, err := second.labState(); err != nil || s.Ended != "" || s.Me != 1 {
+		t.Errorf("the second tab has the seat %d: %q (%v)", s.Me, s.Ended, err)
+	}
+}
+
+func TestNewFileThatDoesNotOpenIsNotBlamedOnAnotherTab(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startBrowser(t, browserOptions{}).openWith(startServer(t).url, openOptions{server: `
+		FileSystemFileHandle.prototype.createSyncAccessHandle =
+			() => Promise.reject(new DOMException("no", "InvalidStateError"))`})
+	waitText(t, tb, notice, "the browser refuses to open a new file", gatherTimeout)
 }

@@ -14,8 +14,9 @@ import (
 
 // A visitorTab is a tab in which a test can take the tour.
 type visitorTab[T any] interface {
-	browserTab[T]
-	resizableTab
+	tabLike
+	front()
+	startClose()
 	click(selector string)
 	press(keys string)
 	// clickToOpen clicks an element, and returns the tab that it opens.
@@ -42,6 +43,18 @@ func TestFirefoxTour(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	takeTour(t, &startFoxRoom(t).cluster)
+}
+
+func TestWebKitTour(t *testing.T) {
+	tier.Nightly(t)
+	s, first := startServer(t), startWebKit(t).tabs[0]
+	c := newCluster[*webkitTab](t)
+	c.transport = byBroadcast
+	c.openTab = func() *webkitTab {
+		first.navigate(s.url)
+		return first
+	}
+	takeTour(t, &c)
 }
 
 func TestTourTellsACrashFromAClosedTab(t *testing.T) {
@@ -303,9 +316,13 @@ func waitDrawn(t *testing.T, tb anyTab, want map[string]string) {
 // lookAtTour checks that a step of the tour is readable in all views, and that a small phone shows the card together
 // with all servers and their commands. A low screen must have room for the log. The layout is the same in all browsers,
 // and resizing Firefox is slow, so only Chromium is checked.
-func lookAtTour(t *testing.T, tb resizableTab, step string) {
+func lookAtTour(t *testing.T, visitor anyTab, step string) {
 	t.Helper()
-	if _, isChromium := tb.(*tab); !isChromium {
+	if tb, isWebKit := visitor.(*webkitTab); isWebKit {
+		tb.look("tour " + step)
+	}
+	tb, isChromium := visitor.(*tab)
+	if !isChromium {
 		return
 	}
 	tb.view(390, 664, "light")
@@ -333,4 +350,10 @@ func (tb *firefoxTab) clickToOpen(selector string) *firefoxTab {
 	f := tb.browser
 	f.t.Helper()
 	return f.adopt(newTab(f.t, f.contexts, func() { tb.click(selector) }))
+}
+
+func (tb *webkitTab) clickToOpen(selector string) *webkitTab {
+	tb.t.Helper()
+	tb.click(selector)
+	return tb.browser.adoptNew()
 }

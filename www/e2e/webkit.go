@@ -33,7 +33,8 @@ const (
 // (https://w3c.github.io/webdriver/). It has Safari's engine, with two differences: Debian's build has no WebRTC, and
 // under automation it stores nothing on disk, like a private window.
 //
-// The driver takes one command at a time. New tabs open behind the first one, and stay hidden.
+// The driver takes one command at a time. Its new tabs open behind the first one, and stay hidden. A tab that a page
+// opens gets a window of its own, and stays visible.
 type webkit struct {
 	t       testing.TB
 	life    *process // the browser's process
@@ -213,6 +214,14 @@ func (tb *webkitTab) close() {
 	tb.mustDo(http.MethodDelete, "/window", nil, nil)
 }
 
+func (tb *webkitTab) startClose() { tb.close() }
+
+// front makes the tab's window the one that gets the input.
+func (tb *webkitTab) front() {
+	tb.t.Helper()
+	tb.mustDo(http.MethodPost, "/window", object{"handle": tb.handle}, nil)
+}
+
 // evalWithin evaluates JavaScript in the page.
 func (tb *webkitTab) evalWithin(limit time.Duration, expression string, out any) error {
 	var answer struct{ Value, Failure *string }
@@ -253,7 +262,7 @@ func (tb *webkitTab) clickFound(find string) {
 func (tb *webkitTab) press(keys string) {
 	tb.t.Helper()
 	var strokes []object
-	for _, key := range strings.Split(keys, "") {
+	for _, key := range strings.Split(webDriverKeys.Replace(keys), "") {
 		strokes = append(strokes, object{"type": "keyDown", "value": key}, object{"type": "keyUp", "value": key})
 	}
 	tb.strike(strokes)
@@ -288,6 +297,16 @@ func (w *webkit) saveArtifacts() {
 	}
 	if picture, err := w.tabs[0].screenshot(); err == nil {
 		keep(w.t, "webkit-tab1.png", picture)
+	}
+}
+
+// look saves a screenshot if TABRAFT_LOOK is set.
+func (tb *webkitTab) look(name string) {
+	tb.t.Helper()
+	if os.Getenv("TABRAFT_LOOK") != "" {
+		picture, err := tb.screenshot()
+		must.Succeed(tb.t, err)
+		keep(tb.t, strings.ReplaceAll(name, " ", "-")+".png", picture)
 	}
 }
 
