@@ -105,7 +105,10 @@ func (p *Page) openStore(d *disk.Disk, room client.Room) (*browserStore, error) 
 		return nil, err
 	}
 	h, err = p.openServer(d, room, disk.Server{ID: newIDWithOwnName(others)})
-	if h == nil && err == nil { // no other tab can have a new server, but WebKit has one error for several causes
+	switch {
+	case errors.Is(err, disk.ErrCleared): // this tab was suspended, and another took the server and deleted it as empty
+		err = disk.ErrTaken
+	case h == nil && err == nil: // a new file cannot be locked, but WebKit has one error for several causes
 		err = errors.New("the browser refuses to open a new file")
 	}
 	return h, err
