@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/url"
@@ -67,6 +68,7 @@ type libraryRun struct {
 	random  *rand.Rand
 	address string // of the page, without the parameters of one visit
 	devices []*workloadDevice
+	links   []string // the room's links, oldest first
 	visits  int
 	events  []libraryEvent
 }
@@ -164,18 +166,28 @@ func (r *libraryRun) inOthers(d *workloadDevice, script string) {
 	}
 }
 
-// beginVisit opens the workload with another device's link, or else in a new room.
+// beginVisit opens the workload with the room's newest link, or else in a new room.
 func (r *libraryRun) beginVisit(d *workloadDevice, parameters string) {
-	invitation := ""
-	if others := r.others(d); len(others) > 0 {
-		_, invitation, _ = strings.Cut(others[0].state().Room.Link, "#")
-	}
+	_, invitation, _ := strings.Cut(r.newestLink(r.others(d)), "#")
 	r.visits++
 	d.visit = libraryEvent{Kind: "visit", Visit: fmt.Sprint(r.visits), Began: time.Now().UnixMilli()}
 	d.workloadTab = d.open(fmt.Sprintf("%s&visit=%d&seed=%d%s#%s", r.address, r.visits, r.random.Int32(), parameters,
 		invitation))
 	waitTrue(r.t, d, "the workload to start", gatherTimeout, `"tabraft" in window`)
 	d.eval("tabraft.state().device", &d.visit.Device)
+}
+
+// newestLink returns the newest link that any of these devices, or of earlier calls, has had.
+func (r *libraryRun) newestLink(devices []*workloadDevice) string {
+	for _, d := range devices {
+		if link := d.state().Room.Link; link != "" && !slices.Contains(r.links, link) {
+			r.links = append(r.links, link)
+		}
+	}
+	if len(r.links) == 0 {
+		return ""
+	}
+	return r.links[len(r.links)-1]
 }
 
 // endVisit collects a page's events, and ends the page. Its calls in flight count as uncertain.
@@ -200,10 +212,19 @@ func (r *libraryRun) suspend(d *workloadDevice) {
 	must.Succeed(r.t, syscall.Kill(process, syscall.SIGCONT))
 }
 
+// awaitAvailable waits until every device can write. One that was not connected during a rotation gets the new link.
 func (r *libraryRun) awaitAvailable() {
-	for _, d := range r.devices {
-		waitTrue(r.t, d, "a write", recoverTimeout, `tabraft.put("available", "").then(() => true, () => false)`)
-	}
+	waitFor(r.t, "a write of each device", recoverTimeout, func() (failed error) {
+		for _, d := range r.devices {
+			_, err := d.command("put", "available", "")
+			if err != nil && d.state().Room.Link != r.newestLink(r.devices) {
+				r.endVisit(d, d.startClose)
+				r.beginVisit(d, "")
+			}
+			failed = errors.Join(failed, err)
+		}
+		return failed
+	})
 }
 
 func (r *libraryRun) awaitSettled(d *workloadDevice) {

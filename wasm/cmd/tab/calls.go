@@ -291,7 +291,8 @@ var controls = map[string]call{
 	}},
 	// newLink(): Promise<void>
 	//
-	// Rotates the room's key, which invalidates the old invite link. Offline servers need the new link to return.
+	// Rotates the room's key, which invalidates the old invite link. Servers that are not connected at that moment need
+	// the new link to return.
 	"newLink": {blocks: true, do: func(s *tab.Server, _ arguments) (any, error) {
 		return nil, s.NewLink()
 	}},

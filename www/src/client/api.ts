@@ -615,7 +615,8 @@ export interface Tabraft {
   snapshot(): Promise<{ index: number }>;
   /** Removes a server, unless it is the only voter. A page that the room has not admitted yet knows no server. */
   remove(id: string): Promise<void>;
-  /** Rotates the room's key, which invalidates the old invite link. Offline servers need the new link to return. */
+  /** Rotates the room's key, which invalidates the old invite link. Servers that are not connected at that moment need
+   * the new link to return. */
   newLink(): Promise<void>;
   /** Continues without the missing voters, by forcing a new cluster from the most up-to-date log among the connected
    * servers. It is accepted when `waiting.helps` is false and voters are missing. With `from`, it restores that
