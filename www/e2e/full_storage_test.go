@@ -155,3 +155,15 @@ func TestLabAfterItsDatabaseWasDeleted(t *testing.T) {
 	wantWithout("too large")
 	waitText(t, tb, loss, "There was no room for a second copy", loadTimeout)
 }
+
+// Safari's Lockdown Mode has neither WebAssembly nor IndexedDB.
+func TestLabWithoutStorageDoesNotClaimToSave(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startBrowser(t, browserOptions{}).openWith(startServer(t).url+"lab/",
+		openOptions{inject: "delete window.WebAssembly; delete window.indexedDB", server: "delete self.WebAssembly"})
+	waitText(t, tb, "body", "cannot store your work", loadTimeout)
+	if text := waitText(t, tb, "body", "The Go compiler failed", loadTimeout); contains(text, "is saved") {
+		t.Errorf("the page says:\n%s", text)
+	}
+}

@@ -281,10 +281,7 @@ export class Builds {
   }
 
   #fail(error: unknown): void {
-    this.#setStatus(
-      `The Go compiler failed: ${String(error)}. Reload the page to try again; your work is saved.`,
-      true,
-    );
+    this.#setStatus(`The Go compiler failed: ${String(error)}. Reload the page to try again.`, true);
   }
 
   /** Type-checks the current files. */
