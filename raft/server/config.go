@@ -29,7 +29,7 @@ type Config struct {
 	// others. Set it for that start only: with it, a server that loses its directory and one that never started can
 	// begin a second history.
 	BootstrapWithMajority bool
-	// Dir is the directory for the server's log.
+	// Dir is the directory for the server's log. Like the other paths, it is resolved when the server starts.
 	Dir string
 	// Certificate, Key and Authority are PEM files: see tlsnet.Files. Authority has the certificates of the CAs.
 	// Without it, all servers must share the Certificate.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -315,4 +316,14 @@ func TestExpiryWarningIsLoggedOncePerDay(t *testing.T) {
 	if n := strings.Count(m.out.String(), "expires soon"); n != 3 {
 		t.Errorf("%d warnings in three days:\n%s", n, m.out)
 	}
+}
+
+func TestCertificatesDoNotFollowTheWorkingDirectory(t *testing.T) {
+	m := newMembers(t, 1)[0]
+	t.Chdir(filepath.Dir(m.cfg.Dir))
+	m.cfg.Dir, m.cfg.Certificate, m.cfg.Key = "data", "cert.pem", "key.pem"
+	start(m)
+	t.Chdir(t.TempDir())
+	_, err := m.certificates.config()
+	must.Succeed(t, err)
 }

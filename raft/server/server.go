@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"tabraft/raft/internal/environment"
+	"tabraft/raft/internal/workdir"
 	"tabraft/raft/node"
 	"tabraft/raft/node/tlsnet"
 	"tabraft/raft/node/wal"
@@ -53,6 +54,9 @@ func init() { environment.StartServer = startIn }
 func startIn(cfg Config, env environment.Environment) (_ *Server, err error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.Default()
+	}
+	if err := workdir.Resolve(&cfg.Dir, &cfg.Certificate, &cfg.Key, &cfg.Authority); err != nil {
+		return nil, fmt.Errorf("starting server %d: %w", cfg.ID, err)
 	}
 	s := &Server{
 		dir: cfg.Dir, machine: cfg.Machine, certificates: certificates{config: cfg.tlsConfig}, log: cfg.Logger,

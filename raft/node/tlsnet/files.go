@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"os"
 	"sync"
+
+	"tabraft/raft/internal/workdir"
 )
 
 // Files returns the TLS configuration of a server from three PEM files: its certificate, its key, and the certificates
@@ -18,6 +20,9 @@ import (
 //
 // The servers can also share one self-signed certificate that names all their hosts and serves as its own CA.
 func Files(certificate, key, authority string) (*tls.Config, error) {
+	if err := workdir.Resolve(&certificate, &key, &authority); err != nil {
+		return nil, err
+	}
 	var mu sync.Mutex
 	var pair *tls.Certificate
 	var cas *x509.CertPool

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"tabraft/raft/internal/workdir"
 	"tabraft/raft/node"
 )
 
@@ -40,6 +41,9 @@ func OpenDir(path string, logger node.Logger) (_ *Dir, err error) {
 		}
 		err = fmt.Errorf("wal: %s: %w", path, err)
 	}()
+	if err := workdir.Resolve(&path); err != nil {
+		return nil, err
+	}
 	if err := makeDir(path); err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"tabraft/raft/internal/workdir"
 	"tabraft/raft/node"
 )
 
@@ -16,6 +17,9 @@ var errReadOnly = errors.New("the directory is open for reading only")
 // OpenReadOnly opens the directory of a stopped server for Open and node.Replay, and changes nothing in it. So it works
 // on a read-only file system. It fails with ErrLocked if the server is running.
 func OpenReadOnly(path string) (Store, node.SnapshotStore, error) {
+	if err := workdir.Resolve(&path); err != nil {
+		return nil, nil, err
+	}
 	lock, err := lockForReading(filepath.Join(path, lockName))
 	if errors.Is(err, os.ErrNotExist) {
 		lock, err = io.NopCloser(nil), nil

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"tabraft/raft/internal/workdir"
 	"tabraft/raft/node"
 )
 
@@ -28,6 +29,9 @@ var _ node.SnapshotStore = (*Snapshots)(nil)
 // OpenSnapshots returns the store in a directory that the caller has opened with OpenDir. It removes the files that
 // a crash has left unfinished.
 func OpenSnapshots(dir string) (*Snapshots, error) {
+	if err := workdir.Resolve(&dir); err != nil {
+		return nil, err
+	}
 	s := &Snapshots{dir}
 	return s, s.remove(func(name string) bool { return strings.HasPrefix(name, partialPrefix) })
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"testing"
 
+	"tabraft/raft/node"
 	"tabraft/raft/testkit/must"
 )
 
@@ -46,5 +47,25 @@ func TestSnapshotsKeepOnlyFinishedFiles(t *testing.T) {
 	defer f.Close()
 	if got, err := io.ReadAll(io.NewSectionReader(f, 0, 1<<40)); err != nil || !slices.Equal(got, content) {
 		t.Errorf("%d bytes, %v", len(got), err)
+	}
+}
+
+func TestFilesDoNotFollowTheWorkingDirectory(t *testing.T) {
+	first, second := t.TempDir(), t.TempDir()
+	t.Chdir(first)
+	dir, err := OpenDir("data", node.NoLog{})
+	must.Succeed(t, err)
+	snapshots, err := OpenSnapshots("data")
+	must.Succeed(t, err)
+
+	t.Chdir(second)
+	must.Succeed(t, os.Mkdir("data", 0o700))
+	must.Succeed(t, snapshots.Create(func(io.Writer) (string, error) { return "snapshot-1", nil }))
+	log, err := Open(dir)
+	must.Succeed(t, err)
+	must.Succeed(t, log.Close())
+	must.Succeed(t, dir.Close())
+	if strays, err := os.ReadDir("data"); len(strays) > 0 || err != nil {
+		t.Errorf("the other directory has %v, %v", strays, err)
 	}
 }
