@@ -272,3 +272,11 @@ test("an update that writes nothing also fails once its lock is lost", async () 
   });
   await assert.rejects(acquired, { code: "lost" });
 });
+
+test("updateAll() refuses a Map, whose entries it would not write", async () => {
+  const writes = new Map([["x", "9"]]) as never;
+  await assert.rejects(
+    updateAll(new Cluster().server(), ["x"], () => writes),
+    { code: "invalid" },
+  );
+});

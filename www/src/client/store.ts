@@ -110,8 +110,10 @@ export async function updateAll(
     const { values: found, index, term } = await server.getAll(held ? [...names, held.key] : names);
     if (held && found[held.key] === null) throw lostLock();
     const before = Object.fromEntries(names.map((key) => [key, found[key] ?? null]));
+    const changes = (await fn({ ...before })) ?? {};
+    if (changes instanceof Map) throw failure("invalid", "return an object, such as Object.fromEntries(map)");
     const writes = Object.fromEntries(
-      Object.entries((await fn({ ...before })) ?? {})
+      Object.entries(changes)
         .map(([key, value]) => [toText(key), value === null ? null : toText(value)] as const)
         .filter(([key, value]) => !(key in before) || before[key] !== value),
     );
