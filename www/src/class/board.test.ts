@@ -6,11 +6,12 @@ import { Activities } from "./activities";
 import { preloadText, studentsOf } from "./board";
 import type { Classroom } from "./classroom";
 import { courseOf, headingOf, pathOf } from "./course";
-import { getValue, type Facts } from "./facts";
+import { getValue } from "./facts";
 import { headline, problemsOf, statusText } from "./help";
 import { inClassCluster } from "./member";
 import { Roster } from "./roster";
 import { countsNote, courseInUse, scoresOf } from "./standing";
+import type { Facts } from "./state";
 
 const minute = 60_000;
 const noon = 1.8e12;

@@ -3,14 +3,15 @@
 import { count, formatList } from "../ui/labels";
 import type { Failure } from "../ui/progress";
 import { isInLab } from "./course";
-import { merge, getValue, timeOf, type Facts } from "./facts";
+import { merge, getValue, timeOf } from "./facts";
 import { labeler, nameOf } from "./labels";
 import { destinationOf } from "./member";
 import { normalizeName } from "./names";
 import { unknownText } from "./question";
 import { sessionGap } from "./roster";
 import { countCorrect, resultsOf, quizTime, type CountedResult, type Result } from "./results";
-import { rowOf, type ClassState } from "./stored-class";
+import { rowOf } from "./stored-class";
+import type { ClassState, Facts } from "./state";
 
 /** A student's row on the board. */
 export interface Student {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 
 import { toLink } from "../ui/bytes";
 import { countVotes, projectorMistakes, progressCsv, mistakeText, mistakes, nameOnBoard, studentsOf } from "./board";
-import { merge, put, readFacts, type Facts } from "./facts";
+import { merge, put, readFacts } from "./facts";
 import { codeOfClass, newClass, readClass, writeClass } from "./storage";
 import { Member, newMembership, studentKeys, type MembershipStorage } from "./member";
 import { isRude, generatedName, normalizeName } from "./names";
@@ -12,6 +12,7 @@ import { Roster } from "./roster";
 import { maxStudents, rowOf } from "./stored-class";
 import { quizzesOf } from "./results";
 import { codeOf, formatCode, idOf, keysOf, Cipher, readCode, readKey, splitSender, withSender } from "./crypto";
+import type { Facts } from "./state";
 
 const minute = 60_000,
   noon = 1.8e12;

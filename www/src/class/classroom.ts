@@ -5,14 +5,14 @@ import { unpack } from "../learn/link";
 import type { Timeline } from "../pictures/timeline";
 import { signalAddress } from "../ui/site";
 import { nameOnBoard, studentsOf, type Student } from "./board";
-import { getValue, type Facts } from "./facts";
+import { getValue } from "./facts";
 import { quizzesOf } from "./results";
 import { onStored, storeClass, storedClass } from "./storage";
 import { Roster } from "./roster";
-import type { StoredClass } from "./stored-class";
 import { newIncarnation } from "./peer";
 import { codeOf, idOf, keysOf, Cipher, roomOf, readKey, splitSender } from "./crypto";
 import { Signaling } from "./signaling";
+import type { Facts, StoredClass } from "./state";
 
 /** How long changes are batched before they are stored, in milliseconds. */
 const saveDelay = 1000;

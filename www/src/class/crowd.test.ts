@@ -6,7 +6,7 @@ import { studentsOf } from "./board";
 import { Member, newMembership, progressValues, type MembershipStorage } from "./member";
 import { Roster } from "./roster";
 import { random } from "./simulation/random";
-import type { StoredClass } from "./stored-class";
+import type { StoredClass } from "./state";
 
 const nothing: Progress = {
   lessons: [],

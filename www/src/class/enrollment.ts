@@ -10,7 +10,8 @@ import { forgetAnswers, startAfresh } from "../ui/progress";
 import { codeOf, idOf, keysOf } from "./crypto";
 import { classKey } from "./entry";
 import { getValue } from "./facts";
-import { Member, newMembership, type Earlier, type Membership } from "./member";
+import { Member, newMembership } from "./member";
+import type { Earlier, Membership } from "./state";
 
 /** The localStorage key of the name of the student who left last, for when the next one joins another class. */
 const leaverKey = `${classKey}.left`;

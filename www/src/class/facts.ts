@@ -7,13 +7,7 @@
 
 import { orderOf, readTest } from "../lab/exam/quiz";
 import { maxRecordLength, mergeRecords } from "./papers";
-
-/**
- * A timestamp, in milliseconds since 1970 on the teacher's clock, and a value. A key's timestamps never decrease, so
- * they stay in the future after a clock that was ahead is corrected. `time` then says when the value was written.
- */
-export type Fact = readonly [at: number, value: string, time?: number];
-export type Facts = Readonly<Record<string, Fact>>;
+import type { Fact, Facts } from "./state";
 
 /** The maximum number of keys in one map, and the maximum length of a value. */
 export const maxFacts = 200;

@@ -2,9 +2,9 @@
 // teacher's page records when each student took a name, under a key such as ".named Ann Lee", and numbers them in that
 // order. A number stays taken after its student is renamed, merged or removed.
 
-import { getValue, namedPrefix, type Facts } from "./facts";
+import { getValue, namedPrefix } from "./facts";
 import { generatedName, isRude, normalizeName } from "./names";
-import type { People } from "./stored-class";
+import type { Facts, People } from "./state";
 
 /** How many names are recorded for one student. With a further name, the student comes after all namesakes. */
 const maxNames = 20;

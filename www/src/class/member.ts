@@ -4,54 +4,10 @@
 import { linkFields } from "../ui/link";
 import type { Progress } from "../ui/progress";
 import { isInLab } from "./course";
-import { merge, put, readFacts, resultPrefix, getValue, select, timeOf, type Facts } from "./facts";
+import { merge, put, readFacts, resultPrefix, getValue, select, timeOf } from "./facts";
 import { isRude, generatedName, normalizeName } from "./names";
 import { latestQuizOf, resultKeys } from "./results";
-
-/** The state that a browser stores for its class. */
-export interface Membership {
-  /** The teacher's public key, from the link. */
-  key: string;
-  /** The student's private key, which is the student's identity. The name is only a label. */
-  secret: string;
-  facts: Facts;
-  /** This browser's papers in its latest quizzes (results.ts), so that the next quiz cannot displace an unsent one. */
-  papers?: Facts;
-  /**
-   * The value that this browser last reported for each key. It can differ from `facts`, because another of the
-   * student's devices may have reported a newer value.
-   */
-  noted: Record<string, string>;
-  /** The teacher's clock minus ours, in milliseconds, once it is known. */
-  ahead?: number;
-  /** The timestamp of the last navigation command that this browser followed. */
-  followed: number;
-  /**
-   * The teacher's disclosure Plan as JSON (ui/disclosure.ts). The plan is stored so that it still applies while the
-   * teacher is offline.
-   */
-  tells?: string;
-  /** The current quiz, a ClassTest as JSON (lab/exam/quiz.ts). */
-  exam?: string;
-  /** The facts behind `tells` and `exam`, so that a teacher's page with an older copy cannot take them back. */
-  said?: Facts;
-  /** See TeacherMessage.counted. */
-  counted?: string;
-  /** See TeacherMessage.seat. */
-  seat?: number;
-  /** The room of the class's cluster, if the teacher's last navigation command sent the student to that room. */
-  room?: string;
-  /** True from joining until the student has entered a name, or has chosen to keep the generated one. */
-  unnamed?: boolean;
-  /** The name of the last student, until whoever has arrived says who they are: see enrollment.ts. */
-  previous?: string;
-  /** The latest quiz result that the teacher has confirmed. */
-  delivered?: string;
-  /** The earlier students at this computer whose quiz results have not reached the teacher: see unsent.ts. */
-  unsent?: Earlier[];
-}
-
-export type Earlier = Pick<Membership, "secret" | "facts" | "papers">;
+import type { Facts, Membership } from "./state";
 
 /** A message from a student to the teacher. It always contains the student's whole state. */
 export interface StudentMessage {

@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { markOf } from "../lab/exam/result";
-import { merge, type Facts } from "./facts";
+import { merge } from "./facts";
 import { resultsOf } from "./results";
 import { random, shuffle } from "./simulation/random";
+import type { Facts } from "./state";
 
 const noon = 1.8e12;
 

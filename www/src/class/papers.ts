@@ -9,7 +9,7 @@
 // read, with the fields of History added. A plain Result is a record, too.
 
 import { countAnswers, countCorrect, isHandedIn, readResult, type Result } from "../lab/exam/result";
-import type { Fact } from "./facts";
+import type { Fact } from "./state";
 
 type Paper = Result & { at: number };
 

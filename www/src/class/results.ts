@@ -3,9 +3,9 @@
 
 import { readTest } from "../lab/exam/quiz";
 import { isHandedIn, markOf, readResult, type Result } from "../lab/exam/result";
-import { merge, getValue, readQuizzes, resultPrefix, type Fact, type Facts } from "./facts";
+import { merge, getValue, readQuizzes, resultPrefix } from "./facts";
 import { readRecord } from "./papers";
-import type { ClassState } from "./stored-class";
+import type { ClassState, Fact, Facts } from "./state";
 
 export { countCorrect, markOf, type Result } from "../lab/exam/result";
 

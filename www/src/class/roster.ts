@@ -2,22 +2,15 @@
 // is tested without a browser.
 
 import { readTest } from "../lab/exam/quiz";
-import { maxFacts, merge, put, readFacts, renew, resultPrefix, getValue, select, timeOf, type Facts } from "./facts";
+import { maxFacts, merge, put, readFacts, renew, resultPrefix, getValue, select, timeOf } from "./facts";
 import { claimName, nameOf } from "./labels";
 import { studentKeys, type StudentMessage, type TeacherMessage } from "./member";
 import { normalizeName } from "./names";
 import { isOutdatedCopy } from "./papers";
 import type { Peer } from "./peer";
 import { latestQuizOf, quizOfKey, quizzesOf, resultKeys } from "./results";
-import {
-  isEvictable,
-  maxStudents,
-  mergeClass,
-  rowOf,
-  type ClassState,
-  type People,
-  type StoredClass,
-} from "./stored-class";
+import { isEvictable, maxStudents, mergeClass, rowOf } from "./stored-class";
+import type { ClassState, Facts, People, StoredClass } from "./state";
 
 /** The maximum number of students in the class's cluster. A room holds 64 servers, including the teacher's tabs. */
 const maxClusterStudents = 60;

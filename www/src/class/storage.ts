@@ -6,7 +6,8 @@ import { Database } from "../lab/workspace/indexed-db";
 import { maxFacts, readFacts } from "./facts";
 import { studentKeys, teacherKeys } from "./member";
 import { resultKeys } from "./results";
-import { maxStudents, mergeClass, type ClassState, type StoredClass } from "./stored-class";
+import { maxStudents, mergeClass } from "./stored-class";
+import type { ClassState, StoredClass } from "./state";
 import { codeOf, keysOf, readKey } from "./crypto";
 
 /** The localStorage key of the code of the class used last. Each class is stored under `${key}.${code}`. */

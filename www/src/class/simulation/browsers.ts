@@ -3,7 +3,8 @@
 
 import { setMaxListeners } from "node:events";
 import { setImmediate as settle } from "node:timers/promises";
-import { WorkStore, type Stored, type Version } from "../../lab/workspace/work-store";
+import { WorkStore, type Version } from "../../lab/workspace/work-store";
+import type { Stored } from "../../lab/workspace/stored-work";
 
 /** What a browser keeps when its page closes. */
 export class Browser {

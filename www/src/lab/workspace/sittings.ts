@@ -4,7 +4,8 @@
 import type { StoredResult } from "../run/test-runs";
 import type { Lab } from "../protocol";
 import { writeArchive } from "./work";
-import type { Stored, Version } from "./work-store";
+import type { Version } from "./work-store";
+import type { Stored } from "./stored-work";
 
 /** An edit begins a new sitting if the last one was at least this many milliseconds ago. */
 const pause = 3_600_000;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { remember, spareCopyKey } from "../../client/web-storage";
 import { hadWork, maxCopyLength, readSpareCopy, writeSpareCopy } from "./spare-copy";
-import type { Stored } from "./work-store";
+import type { Stored } from "./stored-work";
 
 /** Installs an empty localStorage that has room for some characters. */
 function useStorage(quota: number): Map<string, string> {

@@ -2,7 +2,7 @@
 // localStorage. Work that does not fit leaves an empty value, so that its loss is not taken for a first visit.
 
 import { remembered, rememberedAs, spareCopyKey } from "../../client/web-storage";
-import type { Stored } from "./work-store";
+import type { Stored } from "./stored-work";
 
 /** In characters. It is a tenth of Chromium's localStorage, and about ten times a finished Raft. */
 export const maxCopyLength = 500_000;

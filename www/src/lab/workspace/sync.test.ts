@@ -6,7 +6,8 @@ import type { StoredResult } from "../run/test-runs";
 import { endedSitting } from "./sittings";
 import { Sync } from "./sync";
 import { writeArchive } from "./work";
-import type { SharedStore, Stored, Version } from "./work-store";
+import type { SharedStore, Version } from "./work-store";
+import type { Stored } from "./stored-work";
 
 mock.timers.enable({ apis: ["setTimeout", "Date"] });
 

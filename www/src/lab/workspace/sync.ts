@@ -6,7 +6,8 @@
 
 import type { SourceFile } from "../editor/source";
 import { writeArchive } from "./work";
-import type { Known, SharedStore, Stored, Version, Work } from "./work-store";
+import type { Known, SharedStore, Version } from "./work-store";
+import type { Stored, Work } from "./stored-work";
 
 /** The stored work lists the ids of this many saves. */
 const maxSaves = 32;

@@ -10,25 +10,8 @@
 
 import { Database } from "./indexed-db";
 import { hadWork, readSpareCopy, writeSpareCopy } from "./spare-copy";
-import type { EditedFile } from "../editor/files";
 import type { SourceFile } from "../editor/source";
-import type { KeptGaps } from "../gaps/gaps";
-import type { StoredResult } from "../run/test-runs";
-
-export interface Work {
-  files: EditedFile[];
-  open: string;
-  /** The folder of the active service. Older versions kept only one service, and did not store this. */
-  service?: string;
-  /** The results of the tests. */
-  results: StoredResult[];
-  /** The id of the test whose result is shown, or "". Older versions did not store it. */
-  selected?: string;
-  /** The progress in the gaps. Older versions did not store it. */
-  gaps?: KeptGaps;
-  /** The time at which all files were last replaced, in ms since 1970, and the notice that was shown. */
-  replaced?: { at: number; words: string };
-}
+import type { Stored, Work } from "./stored-work";
 
 /** An earlier state of the work, as text. */
 export interface Version {
@@ -61,17 +44,6 @@ export function displacedService(versions: readonly Version[], folder: string): 
 /** Returns the newest version that has passed a part. Those from before the time `since` are another student's. */
 export function latestPass(versions: readonly Version[], part: string, since: number): Version | undefined {
   return versions.find((version) => version.part === part && version.at >= since);
-}
-
-/** The stored work, and the id of the page that stored it. */
-export interface Stored extends Work {
-  page: number;
-  /** The ids of the latest saves, by which a page finds out whether a save before its reload has completed. */
-  saves?: number[];
-  /** The latest conflict between two tabs. */
-  conflict?: { id: number; files: string[] };
-  /** When the files last changed, in ms since 1970. Older versions did not store it. */
-  editedAt?: number;
 }
 
 /** The numbers of versions that are kept of sittings, and of all other kinds. */

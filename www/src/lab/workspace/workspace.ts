@@ -23,16 +23,8 @@ import { pack, writeArchive } from "./work";
 import { endedSitting } from "./sittings";
 import { Sync } from "./sync";
 import { fileOfMake } from "./whole-raft";
-import {
-  type Backup,
-  displacedService,
-  stash,
-  stashed,
-  type Stored,
-  type Version,
-  type Work,
-  WorkStore,
-} from "./work-store";
+import { type Backup, displacedService, stash, stashed, type Version, WorkStore } from "./work-store";
+import type { Stored, Work } from "./stored-work";
 import type { Lab } from "../protocol";
 
 /** Changes are stored after this many milliseconds. */
