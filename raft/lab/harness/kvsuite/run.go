@@ -199,6 +199,9 @@ func (l *testRun) symptom(f *suite.Failure) causes.Symptom {
 
 // Report implements suite.Subject. It adds the clients' operations to the timeline, and explains a failure.
 func (l *testRun) Report(r *suite.Result) {
+	if l.shards != nil && r.Digest != "" { // a finding in the middle of a run has none
+		r.Digest = l.digest()
+	}
 	if r.Failure == nil && r.Timeline == nil {
 		return
 	}
@@ -230,6 +233,15 @@ func (l *testRun) Report(r *suite.Result) {
 	f.AddClients(only, ops, *verdict, why)
 	l.addShards(f.Timeline)
 	f.Trace = formatCounterexample(ops, *verdict) + f.Trace
+}
+
+// digest returns the digest of all groups.
+func (l *testRun) digest() string {
+	var others []*rules.Observer
+	for _, g := range l.all()[1:] {
+		others = append(others, g.observer)
+	}
+	return l.group().observer.Digest(others...)
 }
 
 func (l *testRun) addShards(s *rules.Timeline) {

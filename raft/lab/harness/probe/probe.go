@@ -306,7 +306,7 @@ func (r *Run) finish(verdict suite.Verdict, f *suite.Failure) {
 	}
 	r.mu.Unlock()
 	if len(groups) > 0 {
-		result.Peers, result.Digest = len(groups[0].servers), groups[0].observer.Digest()
+		result.Peers, result.Digest = len(groups[0].servers), digestOf(groups)
 	}
 	lines, rest := r.out.texts()
 	result.Title, _, _ = strings.Cut(lines, "\n")

@@ -50,6 +50,17 @@ func (g *group) serverNamed(name any) int {
 	return slices.IndexFunc(g.servers, func(s server) bool { return s.name == name })
 }
 
+// digestOf returns the digest of a run's first group, and of all groups that serve shards.
+func digestOf(groups []*group) string {
+	var others []*rules.Observer
+	for _, g := range groups[1:] {
+		if g.id > 0 {
+			others = append(others, g.observer)
+		}
+	}
+	return groups[0].observer.Digest(others...)
+}
+
 type server struct {
 	name     any
 	label    func() // labels the calling goroutine as this server's

@@ -165,11 +165,20 @@ func (o *Observer) onTermAdopted(s *server, term int) {
 // failed.
 func (o *Observer) Stop() { o.observe(func() { o.stopped = true }) }
 
-// Digest returns a hash of all events and their times.
-func (o *Observer) Digest() string {
+// Digest returns a hash of all events and their times. others are the observers of the run's further groups.
+func (o *Observer) Digest(others ...*Observer) string {
+	const fnvPrime = 0x100000001b3
+	digest := o.digest()
+	for _, other := range others {
+		digest = digest*fnvPrime ^ other.digest()
+	}
+	return fmt.Sprintf("%016x", digest)
+}
+
+func (o *Observer) digest() uint64 {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return fmt.Sprintf("%016x", o.events.digest)
+	return o.events.digest
 }
 
 // Coverage returns the coverage points of the run, sorted.

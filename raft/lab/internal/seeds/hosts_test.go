@@ -37,7 +37,7 @@ func (r run) request() runner.Request {
 	return runner.Request{Test: r.test, Seed: r.seed, Mode: suite.Complete}
 }
 
-// buildBuiltin compiles the lab's own tests for a package of a checkout, raft or kvraft.
+// buildBuiltin compiles the lab's own tests for a package of a checkout, such as raft or kvraft.
 func buildBuiltin(t *testing.T, files sample.Files, folder, target string) (program string) {
 	t.Helper()
 	p, err := builder.Open(t.Context(), filepath.Join(files.Write(t), "src", folder))

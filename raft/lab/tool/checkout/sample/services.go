@@ -16,6 +16,17 @@ import (
 // folder of the module tabraft.
 func Services(t *testing.T, root string) Files {
 	t.Helper()
+	return services(t, root, func(folder string) bool { return strings.HasSuffix(folder, "1") })
+}
+
+// AllServices is like Services, but also has the services of the years until 2024.
+func AllServices(t *testing.T, root string) Files {
+	t.Helper()
+	return services(t, root, func(string) bool { return true })
+}
+
+func services(t *testing.T, root string, includes func(folder string) bool) Files {
+	t.Helper()
 	const module = "example.edu/ds/"
 	imports := strings.NewReplacer("package textbook", "package raft",
 		"tabraft/raft/lab/textbook", module+"raft1", "tabraft/raft/lab/tester", module+"tester1",
@@ -28,7 +39,7 @@ func Services(t *testing.T, root string) Files {
 		files["src/raft1/"+name] = imports.Replace(text)
 	}
 	for name, text := range lab.Texts(lab.Services, "service") {
-		if first, _, _ := strings.Cut(name, "/"); strings.HasSuffix(first, "1") {
+		if first, _, _ := strings.Cut(name, "/"); includes(first) {
 			files["src/"+name] = imports.Replace(text)
 		}
 	}
