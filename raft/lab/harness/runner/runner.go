@@ -211,8 +211,8 @@ func limitProcess() {
 		return
 	}
 	// Ctrl-C reaches all processes of a terminal. Ignore it, so that the host stops this process itself and does not
-	// mistake its exit for a crash.
-	signal.Ignore(os.Interrupt)
+	// mistake its exit for a crash. signal.Ignore would have no effect on Windows.
+	signal.Notify(make(chan os.Signal, 1), os.Interrupt)
 	go func() {
 		WaitForMaxMemory()
 		fmt.Fprintln(os.Stderr, suite.AtMaxMemory)

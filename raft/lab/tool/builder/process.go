@@ -28,6 +28,8 @@ const (
 	maxEvent = 64 << 20
 	// shownLines is the maximum number of lines of a student's output in a report.
 	shownLines = 40
+	// statusControlCExit is the exit status of a Windows process that has not handled a Ctrl-C.
+	statusControlCExit = 0xC000013A
 )
 
 // A Process is one execution of a test program: the host's side of the protocol of package runner.
@@ -79,8 +81,12 @@ func (p *Process) Run(ctx context.Context, r runner.Request, handle func(kind st
 		return failed
 	}
 	p.status, p.CPU = c.ProcessState.String(), c.ProcessState.UserTime()+c.ProcessState.SystemTime()
-	if !c.ProcessState.Exited() {
-		// Ctrl-C reaches all processes of a terminal, so it may kill the program just before ctx is canceled.
+	if uint32(c.ProcessState.ExitCode()) == statusControlCExit {
+		return context.Canceled
+	}
+	if !c.ProcessState.Success() {
+		// Ctrl-C reaches all processes of a terminal, so it may end a program that is still starting, just before ctx
+		// is canceled. On Windows, that looks like an ordinary exit.
 		select {
 		case <-ctx.Done():
 		case <-time.After(100 * time.Millisecond):

@@ -7,6 +7,7 @@ import (
 	"log"
 	"os"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"tabraft/raft/lab/harness/rules"
@@ -16,7 +17,7 @@ import (
 )
 
 // fakeProgramEnv names an environment variable that makes this test binary imitate a student's test program. The
-// variable's value is "fatal", "loops", or the verdict to report.
+// variable's value is "fatal", "exits", "loops", or the verdict to report.
 const fakeProgramEnv = "TABRAFT_STAND_IN"
 
 func TestMain(m *testing.M) {
@@ -29,6 +30,10 @@ func TestMain(m *testing.M) {
 		log.SetFlags(0)
 		log.Print("server 1 leads")
 		log.Fatal("no entry at this index")
+	}
+	if how == "exits" {
+		host.Emit("exiting", nil)
+		os.Exit(58)
 	}
 	r := suite.Result{Test: host.Test, Seed: host.Seed, Verdict: suite.Verdict(how)}
 	if how == "loops" {
@@ -132,5 +137,33 @@ func TestCrashWithManyStacksKeepsItsCauseAndBlamesNoLine(t *testing.T) {
 	f := CrashResult("InitialElection2A", 1, said.String(), "").Failure
 	if !strings.HasPrefix(f.Message, "out of memory.") || strings.Contains(f.Message+f.Stacks, "leader.go") {
 		t.Errorf("%+v", f)
+	}
+}
+
+// A lateInterrupt is a context that is canceled only if somebody waits for it after isDue has been set.
+type lateInterrupt struct {
+	context.Context
+	cancel func()
+	isDue  atomic.Bool
+}
+
+func (c *lateInterrupt) Done() <-chan struct{} {
+	if c.isDue.Load() {
+		c.cancel()
+	}
+	return c.Context.Done()
+}
+
+// On Windows, Ctrl-C ends a program with an exit status, and may reach the host later.
+func TestExitJustBeforeAnInterruptIsNoCrash(t *testing.T) {
+	t.Setenv(fakeProgramEnv, "exits")
+	ctx := &lateInterrupt{}
+	ctx.Context, ctx.cancel = context.WithCancel(t.Context())
+	err := (&Process{Path: os.Args[0]}).Run(ctx, runner.Request{}, func(string, []byte) error {
+		ctx.isDue.Store(true)
+		return nil
+	})
+	if !errors.Is(err, context.Canceled) {
+		t.Errorf("the error is %v", err)
 	}
 }
