@@ -11,6 +11,8 @@ type Log struct {
 	Runs [][2]int
 	// LastIndex is the index that the last entry stores, or 0.
 	LastIndex int
+	// Consecutive is the number of entries at the end whose stored indexes count up to LastIndex.
+	Consecutive int
 }
 
 // entryFields has the positions of the term and the index in a log entry, or -1.
@@ -58,7 +60,7 @@ func (p *printer) logOf(v reflect.Value) *Log {
 		if entry := reflect.Indirect(v.Index(i)); entry.IsValid() {
 			term = int(intOf(entry.Field(fields.term)))
 			if fields.index >= 0 {
-				log.LastIndex = int(intOf(entry.Field(fields.index)))
+				log.addIndex(int(intOf(entry.Field(fields.index))))
 			}
 		}
 		if i == 0 || p.runs[len(p.runs)-1][0] != term {
@@ -68,6 +70,14 @@ func (p *printer) logOf(v reflect.Value) *Log {
 	}
 	log.Runs = append([][2]int{}, p.runs...)
 	return log
+}
+
+func (l *Log) addIndex(index int) {
+	if index != l.LastIndex+1 {
+		l.Consecutive = 0
+	}
+	l.LastIndex = index
+	l.Consecutive++
 }
 
 // TermAt returns the term of the entry at a position of the slice, or -1 if there is none. l may be nil.

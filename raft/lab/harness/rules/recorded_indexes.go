@@ -66,7 +66,8 @@ func (b *recordingBuilder) findLogNumbering() {
 		}
 		w := e.mark.Step.Writes[i]
 		offsets = append(offsets, e.index-(b.indexAt(e.server, snapshotVar, w.Seq)+w.Len-1))
-		if w.Log != nil && b.confirmed&assumeIndexes != 0 { // otherwise the bug may be in the result of Start
+		isConsecutive := w.Log != nil && w.Log.Consecutive == w.Len
+		if isConsecutive && b.confirmed&assumeIndexes != 0 { // otherwise the bug may be in the result of Start
 			b.numberings[logVar] = numberingWhere(ownIndex(w.Log.LastIndex), e.index)
 		}
 	}
@@ -129,11 +130,34 @@ func (b *recordingBuilder) logAt(id int8, seq int) (log numberedLog, isNumbered 
 	if w == nil || w.Log == nil {
 		return numberedLog{}, false
 	}
-	if w.Log.LastIndex > 0 { // each entry has its index
-		last := b.numberings[logVar].toPaper(ownIndex(w.Log.LastIndex))
-		return numberedLog{w, last - w.Len + 1}, true
+	snapshot := b.indexAt(id, snapshotVar, seq)
+	byPosition, isKnown := numberedLog{w, b.logOffset + snapshot}, b.knowsOffset && b.knowsSnapshot()
+	if w.Log.LastIndex <= 0 { // the entries store no index
+		return byPosition, isKnown
 	}
-	return numberedLog{w, b.logOffset + b.indexAt(id, snapshotVar, seq)}, b.knowsOffset && b.knowsSnapshot()
+	// The stored indexes may be the bug, and Start may return them, so they count only where nothing contradicts them.
+	if snapshot == 0 && !b.mayHaveCompacted() {
+		dummies := firstValue(w).Len
+		return numberedLog{w, 1 - dummies}, dummies <= 1
+	}
+	stored := numberedLog{w, b.numberings[logVar].toPaper(ownIndex(w.Log.LastIndex)) - w.Len + 1}
+	switch offset := stored.first - snapshot; {
+	case w.Log.Consecutive == w.Len-1 && offset == 0: // a dummy need not have the snapshot's index
+		return stored, true
+	case w.Log.Consecutive < w.Len:
+		return byPosition, isKnown
+	case b.roles[snapshotVar] == "": // only the first element has the snapshot's index
+		return stored, true
+	case b.knowsOffset:
+		return stored, offset == b.logOffset
+	default:
+		return stored, offset == 0 || offset == 1
+	}
+}
+
+// mayHaveCompacted reports whether a server has had a snapshot. Below a service, only its saves may show that.
+func (b *recordingBuilder) mayHaveCompacted() bool {
+	return b.hasSnapshots || slices.ContainsFunc(b.servers, func(s *server) bool { return s.storage.hadSnapshot })
 }
 
 // knowsSnapshot reports whether it is known how many entries precede a log.
