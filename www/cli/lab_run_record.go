@@ -7,7 +7,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"path"
 	"strings"
 	"sync"
 	"time"
@@ -80,7 +79,7 @@ func (o *labRunOptions) printDelayedLine(r builder.Result, stdout io.Writer) {
 		fmt.Fprintf(stdout, "  Delays:   %s\n", f.Delays)
 	}
 	if line := f.Delayed; line != nil {
-		fmt.Fprintf(stdout, "  Code: %s:%d, in %s\n", path.Base(line.File), line.Line, line.Func)
+		fmt.Fprintf(stdout, "  Code: %s, in %s\n", line.Place(), line.Func)
 	}
 }
 

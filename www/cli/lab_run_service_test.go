@@ -166,3 +166,10 @@ func TestFaultDoesNotPromiseFailuresOnATextbookThatPasses(t *testing.T) {
 	wantInOrder(t, out, "Again:", "checking whether the service or its Raft", "It passes on a Raft that sends")
 	wantNone(t, out, "-textbook shows")
 }
+
+func TestReportHasTheFolderOfAFileWithANamesake(t *testing.T) {
+	tier.Lab(t)
+	root := emptied(t, "src/shardkv1/shardgrp/client.go", "Put", `panic("not yet")`).Write(t)
+	out := runService(t, root, "shardkv1", "-builtin", "-run", "StaticOneShardGroup")
+	wantInOrder(t, out, "C0  shardgrp/client.go:", "Code: shardgrp/client.go:")
+}

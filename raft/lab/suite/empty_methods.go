@@ -1,8 +1,6 @@
 package suite
 
 import (
-	"fmt"
-	"path"
 	"slices"
 	"strings"
 
@@ -32,7 +30,7 @@ func (f *Failure) NoteEmptyMethods() {
 	var names []string
 	record.Inspect(func(*record.Recording) {
 		for _, head := range emptyMethods() {
-			names = append(names, fmt.Sprintf("%s at %s:%d", head.Func, path.Base(head.File), head.Line))
+			names = append(names, head.Func+" at "+rules.NewCode(head.Package(), head.File, head.Line, head.Func).Place())
 		}
 	})
 	switch len(names) {

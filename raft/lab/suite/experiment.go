@@ -51,9 +51,9 @@ func (s Site) Layer() int {
 }
 
 func (s Site) String() string {
-	text := fmt.Sprintf("%s:%d", path.Base(s.Code.File), s.Code.Line)
+	text := s.Code.Place()
 	if s.Caller.Line > 0 {
-		text += fmt.Sprintf(", called from %s:%d in %s", path.Base(s.Caller.File), s.Caller.Line, s.Caller.Func)
+		text += fmt.Sprintf(", called from %s in %s", s.Caller.Place(), s.Caller.Func)
 	}
 	return text
 }

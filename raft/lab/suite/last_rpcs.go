@@ -2,7 +2,6 @@ package suite
 
 import (
 	"fmt"
-	"path"
 	"runtime"
 	"strings"
 	"sync"
@@ -58,7 +57,7 @@ func (l *lastRPCs) summary() rpcSummary {
 	for _, c := range l.calls {
 		sender, code := c.method[strings.LastIndexByte(c.method, '.')+1:], rules.OutermostCall(c.callers)
 		if code != nil {
-			sender += fmt.Sprintf(" from %s:%d, in %s", path.Base(code.File), code.Line, code.Func)
+			sender += fmt.Sprintf(" from %s, in %s", code.Place(), code.Func)
 		}
 		counts[sender]++
 		if counts[sender] > most {

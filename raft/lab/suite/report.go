@@ -3,7 +3,6 @@ package suite
 import (
 	"cmp"
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 
@@ -98,7 +97,7 @@ func (r Result) Report(replay string) string {
 		add(&tail, "Replay", f.Replay)
 	}
 	if code := f.FirstPlace(); code != nil {
-		tail = append(tail, fmt.Sprintf("  Code: %s:%d, in %s", path.Base(code.File), code.Line, code.Func))
+		tail = append(tail, fmt.Sprintf("  Code: %s, in %s", code.Place(), code.Func))
 	} else if f.recording() != nil && f.NotYet == nil {
 		add(&tail, "Recorded", "the lab found no line that explains this.")
 	}

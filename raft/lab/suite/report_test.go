@@ -23,3 +23,12 @@ func TestReportHasOneDiagnosisAndFitsAScreen(t *testing.T) {
 		t.Error(report, r.Details())
 	}
 }
+
+func TestCrashInALabWithShardsNamesTheFolder(t *testing.T) {
+	for pkg, want := range map[string]string{"shardkv1/shardgrp": "shardgrp/client.go:76", "kvraft": "client.go:76"} {
+		stderr := "panic: no\n\ngoroutine 7 [running]:\nds/" + pkg + ".(*Clerk).Get()\n\tds/" + pkg + "/client.go:76\n"
+		if r, _ := Crashed("Basic", 1, stderr, nil); !strings.Contains(r.Report(""), "Code: "+want+",") {
+			t.Error(r.Report(""))
+		}
+	}
+}

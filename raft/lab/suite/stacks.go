@@ -3,7 +3,6 @@ package suite
 import (
 	"fmt"
 	"maps"
-	"path"
 	"runtime"
 	"slices"
 	"strconv"
@@ -193,8 +192,7 @@ func (g goroutine) code() *rules.Code {
 
 func (f frame) code() *rules.Code {
 	file, _, _ := strings.Cut(f.place, ":")
-	_, name, _ := strings.Cut(path.Base(f.function), ".")
-	return &rules.Code{File: file, Line: f.line(), Func: name}
+	return rules.CodeOfCall(f.function, file, f.line())
 }
 
 func (f frame) String() string {

@@ -2,6 +2,7 @@ package suite
 
 import (
 	"fmt"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -64,6 +65,6 @@ func (f *Failure) BlameField(field *unsent.Declaration) {
 		Text: fmt.Sprintf("the field %s of %s starts with a lower-case letter, %s", field.Name, typeName, consequence),
 		Hints: []string{"Go's encoding packages see only exported fields, whose names start with a capital letter.",
 			fmt.Sprintf("Rename %s to %s, in its declaration and wherever it is used.", field.Name, exported)}}
-	f.Code = &rules.Code{File: field.File, Line: field.Line, Func: typeName}
+	f.Code = rules.NewCode(path.Dir(field.File), field.File, field.Line, typeName)
 	f.Timeline.StartAt(f.Code, fmt.Sprintf("declares `%s`, which must start with a capital letter", field.Name))
 }

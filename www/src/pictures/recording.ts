@@ -7,6 +7,8 @@ export interface Code {
   file: string;
   line: number;
   func: string;
+  /** The name of the file's folder, if the lab has several files of that name. */
+  folder?: string;
 }
 
 /** A sentence about what one server did. `server` is empty if the sentence is about a line that never ran. */

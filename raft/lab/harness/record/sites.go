@@ -114,6 +114,16 @@ func NewFile(name, sites, operands string) *File {
 	return f
 }
 
+// FilesNamed returns how many of the files in which something ran have a name, such as "client.go".
+func FilesNamed(name string) (count int) {
+	for _, f := range files {
+		if f.entered && path.Base(f.sites[0].File) == name {
+			count++
+		}
+	}
+	return count
+}
+
 // Sites returns the matching sites, whether they ran or not. It leaves out the packages in which nothing ran.
 func Sites(matches func(*Site) bool) (found []*Site) {
 	var entered []string

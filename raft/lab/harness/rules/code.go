@@ -1,11 +1,14 @@
 package rules
 
 import (
+	"fmt"
 	"path"
 	"regexp"
 	"runtime"
 	"slices"
 	"strings"
+
+	"tabraft/raft/lab/harness/record"
 )
 
 // Code is a location in the student's code.
@@ -14,6 +17,31 @@ type Code struct {
 	Line int    `json:"line"`
 	// Func is the function's name without its package, such as "(*Raft).RequestVote".
 	Func string `json:"func"`
+	// Folder is the name of the file's folder, if the lab has several files of that name.
+	Folder string `json:"folder,omitempty"`
+}
+
+// NewCode returns a location in the package with the given path.
+func NewCode(pkg, file string, line int, function string) *Code {
+	c := &Code{File: file, Line: line, Func: function}
+	folder, name := path.Base(pkg), path.Base(file)
+	// Only an instrumented program knows its files. But every lab with shards has these in several packages.
+	isOfShards := strings.HasPrefix(folder, "shard") && (name == "client.go" || name == "server.go" || name == "common.go")
+	if isOfShards || folder != "." && record.FilesNamed(name) > 1 {
+		c.Folder = folder
+	}
+	return c
+}
+
+// CodeOfCall returns the location of a call on a stack. function has its package, as in "ds/raft.(*Raft).Start".
+func CodeOfCall(function, file string, line int) *Code {
+	pkg, name, _ := strings.Cut(path.Base(function), ".")
+	return NewCode(pkg, file, line, name)
+}
+
+// Place returns the file and the line for a report, such as "raft.go:120" or "shardgrp/client.go:76".
+func (c Code) Place() string {
+	return fmt.Sprintf("%s:%d", path.Join(c.Folder, path.Base(c.File)), c.Line)
 }
 
 // labPackages and standardPackages list the packages of the lab and of Go that can appear in a Raft's stack traces.
@@ -94,8 +122,7 @@ func (s stack) studentFrames() (own []Code) {
 		var frame runtime.Frame
 		frame, more = frames.Next()
 		if frame.PC != 0 && IsStudentCode(frame.Function) && !IsTesterFile(frame.File) {
-			_, name, _ := strings.Cut(path.Base(frame.Function), ".")
-			own = append(own, Code{frame.File, frame.Line, name})
+			own = append(own, *CodeOfCall(frame.Function, frame.File, frame.Line))
 		}
 	}
 	return own

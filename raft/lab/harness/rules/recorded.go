@@ -389,7 +389,7 @@ func (b *recordingBuilder) variableIndex(s *record.Server, v *record.Variable) i
 	return b.variables[v]
 }
 
-func codeAt(s *record.Site) *Code { return &Code{s.File, s.Line, s.Func} }
+func codeAt(s *record.Site) *Code { return NewCode(s.Package(), s.File, s.Line, s.Func) }
 
 func (b *recordingBuilder) remark(l record.Line, at time.Duration, text string) Remark {
 	return Remark{At: milliseconds(at), Server: b.nameOf(l.Step.Server), Text: text, Code: codeAt(l.Site), Line: l.ID,

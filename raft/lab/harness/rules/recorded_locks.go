@@ -2,7 +2,6 @@ package rules
 
 import (
 	"fmt"
-	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -65,7 +64,7 @@ func (b *recordingBuilder) holderOf(lock record.Blockage) []Remark {
 
 // summaryOf describes a blocked lock. code is the line to look at.
 func summaryOf(lock record.Blockage, code *Code) string {
-	function, line := shortName(code.Func), fmt.Sprintf("%s:%d", path.Base(code.File), code.Line)
+	function, line := shortName(code.Func), code.Place()
 	text := fmt.Sprintf("%s holds the lock while it is blocked at %s", function, line)
 	switch again := shortName(lock.Holder.Func); {
 	case lock.Returned:

@@ -2,7 +2,6 @@ package rules
 
 import (
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 
@@ -33,7 +32,7 @@ func (r Remark) place() string {
 	if r.Code == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s:%d in %s  ", path.Base(r.Code.File), r.Code.Line, shortName(r.Code.Func))
+	return fmt.Sprintf("%s in %s  ", r.Code.Place(), shortName(r.Code.Func))
 }
 
 // shortName returns the name of a function without its receiver.

@@ -134,8 +134,8 @@ func replayError(err error) error {
 }
 
 func spinError(loop *rules.Code) error {
-	return fmt.Errorf("the loop at %s:%d, in %s, spins. Put time.Sleep(10 * time.Millisecond) into it, and run the "+
-		"test again", path.Base(loop.File), loop.Line, loop.Func)
+	return fmt.Errorf("the loop at %s, in %s, spins. Put time.Sleep(10 * time.Millisecond) into it, and run the "+
+		"test again", loop.Place(), loop.Func)
 }
 
 // ReplayIn returns a Replay for the lab's own tests. The function program returns the path of the instrumented program,

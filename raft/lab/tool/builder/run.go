@@ -191,7 +191,7 @@ func (o Options) locateLoop(f *suite.Failure) {
 		if line := submission.LoopAt(o.Source(call.File), call.Line); line > 0 {
 			call.Line = line
 			f.Code = &call
-			f.Message = f.Loop.Message(fmt.Sprintf("the loop at %s:%d, in %s,", call.File, line, call.Func))
+			f.Message = f.Loop.Message(fmt.Sprintf("the loop at %s, in %s,", call.Place(), call.Func))
 			return
 		}
 	}

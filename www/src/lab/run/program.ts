@@ -487,9 +487,14 @@ function describe(result: TestResult, complete: boolean): Partial<Outcome> & Pic
     ...(failure?.finding && { finding: failure.finding }),
     ...(failure?.also && { also: failure.also }),
     ...(failure?.stacks && { stacks: truncate(failure.stacks) }),
-    ...(failure?.code && { code: failure.code }),
+    ...(failure?.code && { code: withFolder(failure.code) }),
     ...(failure && result.service && !breaksRaft(failure.finding) && { kind: failure.kind }),
   };
+}
+
+/** A stack trace has only a file's name, which can fit several files of a lab. */
+function withFolder(code: Code): Code {
+  return code.folder && !code.file.includes("/") ? { ...code, file: `${code.folder}/${code.file}` } : code;
 }
 
 function withoutDiagram(failure: Failure): Failure {
