@@ -173,3 +173,18 @@ func TestReportHasTheFolderOfAFileWithANamesake(t *testing.T) {
 	out := runService(t, root, "shardkv1", "-builtin", "-run", "StaticOneShardGroup")
 	wantInOrder(t, out, "C0  shardgrp/client.go:", "Code: shardgrp/client.go:")
 }
+
+func TestWaitingClerkIsNotBlamedWhenLabrpcGivesUp(t *testing.T) {
+	tier.Lab(t)
+	root := sample.Checkout(t, "../..", "").With("src/kvraft/course_test.go", serviceTests).Replace(t,
+		`"KVServer.PutAppend", &args`, `"KVServer.PutAppend", args`,
+		`"KVServer.Get"`, `"KVServer.Read"`,
+		"package labrpc\n", "package labrpc\n\nimport \"log\"\n",
+		"method, _ := receiver.Type().MethodByName(name)",
+		`method, ok := receiver.Type().MethodByName(name); if !ok { log.Fatal("unknown method") }`).Write(t)
+	for test, message := range map[string]string{"History": "panic: reflect", "Result": "unknown method"} {
+		out := runService(t, root, "kvraft", "-run", test)
+		wantInOrder(t, out, "from a recorded replay", message)
+		wantNone(t, out, "Code:", "client.go:")
+	}
+}

@@ -158,6 +158,11 @@ func (f *Failure) AddClients(
 	}
 	isDiagnosis := why != nil && why.Label != "" && f.Diagnosis != nil && f.Diagnosis.Text == why.Text
 	f.Timeline.AddClientOps(ops, verdict, why)
+	// Unless a rule was broken, the lines only show where clients happened to wait when the tester panicked.
+	if f.PanicIn == InTester && (f.Finding == nil || !f.Finding.Certain) {
+		f.Code = nil
+		f.Timeline.RemoveLines()
+	}
 	if isDiagnosis { // a recording may have corrected the finding
 		f.Diagnosis = observation(why.Label, why)
 	}

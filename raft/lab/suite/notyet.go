@@ -20,8 +20,7 @@ func (f *Failure) AddNotYet(watch *rules.Observer) {
 }
 
 func (f *Failure) removeInnocentLines() {
-	hasPanickedInTester := f.Kind == rules.Panicked && f.Code == nil
-	if f.NotYet != nil && (!f.isPanic() || hasPanickedInTester) {
+	if f.NotYet != nil && (!f.isPanic() || f.PanicIn == InTester) {
 		f.Code = nil
 		f.Timeline.RemoveLines()
 	}

@@ -16,7 +16,7 @@ const (
 	InRaftHandler PanicSite = "raft handler" // an RPC handler of the Raft
 	InRaft        PanicSite = "raft"         // another goroutine that was running only the Raft's code
 	InOtherCode   PanicSite = "student"      // a service, a Clerk, or the Raft in a call from those
-	InTester      PanicSite = "tester"       // a course's tester or its labrpc
+	InTester      PanicSite = "tester"       // a course's tester, or its labrpc, which may also exit
 )
 
 // panicSite returns the site of a panic in this goroutine.

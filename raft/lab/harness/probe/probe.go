@@ -225,6 +225,9 @@ func (r *Run) Exited(status int) {
 		kind, message = kindOf(message), r.messageOf(text)
 	}
 	f := &suite.Failure{Kind: kind}
+	if byTester && strings.Contains(string(debug.Stack()), "labrpc.") { // it exits on an unknown method, for example
+		f.PanicIn = suite.InTester
+	}
 	f.Message = "the program ended: " + cmp.Or(message, fmt.Sprintf("exit status %d", status))
 	r.finish(suite.Failed, f)
 }
