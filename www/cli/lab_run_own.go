@@ -226,7 +226,7 @@ func (o *labRunOptions) compareWithBuiltin(
 // Without a diagnosis, its lines would only be the last ones that happened to run.
 func printAlike(out io.Writer, alike, own builder.Result, again func(suite.Result) string) {
 	f := alike.Failure
-	if f == nil || f.Diagnosis == nil || f.FirstPlace() == nil && own.Failure.Diagnosis != nil {
+	if f == nil || f.Diagnosis == nil || !f.HasLines() && own.Failure.Diagnosis != nil {
 		return
 	}
 	fmt.Fprintf(out, "The lab's own version of %s fails too, with seed %d:\n%s", alike.Test, alike.Seed,

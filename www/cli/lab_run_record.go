@@ -48,7 +48,7 @@ func (o *labRunOptions) explain(ctx context.Context, report *builder.Report, dir
 	fmt.Fprint(stdout, r.Report(o.Replay(r.Result)))
 	isUnwritten := r.Failure != nil && r.Failure.NotYet != nil
 	if o.canFindFault(ctx, run) && !isUnwritten {
-		wantsLine := cmp.Or(r.Failure, r.Beyond).FirstPlace() == nil
+		wantsLine := !cmp.Or(r.Failure, r.Beyond).HasLines()
 		if blame := o.findFault(*run, wantsLine, stdout); blame != nil && ctx.Err() == nil {
 			fmt.Fprintf(stdout, "  Fault:    %s\n", strings.ReplaceAll(blame.Text, "\n", "\n            "))
 		}

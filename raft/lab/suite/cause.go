@@ -2,7 +2,6 @@ package suite
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -100,6 +99,12 @@ func (f *Failure) listSeparately(finding rules.Finding) {
 // diagnosis is only a suspicion.
 func (f *Failure) ExplainByService(why *rules.Finding) bool {
 	old := f.Finding
+	if why != nil && why.Rule == "" { // a mere fact replaces nothing
+		if old == nil && f.Diagnosis == nil && f.Code == nil {
+			f.Diagnosis = why
+		}
+		return f.Diagnosis == why
+	}
 	if old != nil && (f.Stacks != "" || old.Certain && (why == nil || !why.Certain)) {
 		return false
 	}
@@ -152,9 +157,7 @@ func (f *Failure) AddClients(
 		return op.Return == 0 && f.At-op.Call.Seconds() > rules.StuckAfter.Seconds()
 	})
 	if waiting >= 0 && f.Diagnosis == nil && f.Code == nil && len(verdict.Ops) == 0 {
-		op := ops[waiting]
-		f.Diagnosis = &rules.Finding{Label: "Stalled", Server: -1, Hints: []string{},
-			Text: fmt.Sprintf("client %d has not returned from %v, which it called at %.3f s", op.Client, op, op.Call.Seconds())}
+		f.Diagnosis = rules.NotReturned(ops[waiting])
 	}
 	isDiagnosis := why != nil && why.Label != "" && f.Diagnosis != nil && f.Diagnosis.Text == why.Text
 	f.Timeline.AddClientOps(ops, verdict, why)

@@ -57,6 +57,11 @@ func (f *Failure) FirstPlace() *rules.Code {
 	return f.Code
 }
 
+// HasLines reports whether the failure's report shows any of the student's code.
+func (f *Failure) HasLines() bool {
+	return f.FirstPlace() != nil || f.recording() != nil && len(f.recording().Chain) > 0
+}
+
 // isPanic reports whether the program panicked or ended. A crash has no kind.
 func (f *Failure) isPanic() bool { return f.Kind == rules.Panicked || f.Kind == "" }
 

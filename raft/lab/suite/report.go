@@ -98,7 +98,7 @@ func (r Result) Report(replay string) string {
 	}
 	if code := f.FirstPlace(); code != nil {
 		tail = append(tail, fmt.Sprintf("  Code: %s, in %s", code.Place(), code.Func))
-	} else if f.recording() != nil && f.NotYet == nil {
+	} else if f.recording() != nil && !f.HasLines() && f.NotYet == nil {
 		add(&tail, "Recorded", "the lab found no line that explains this.")
 	}
 	add(&tail, "Again", replay)

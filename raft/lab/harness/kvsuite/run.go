@@ -217,8 +217,10 @@ func (l *testRun) Report(r *suite.Result) {
 	f.AfterSnapshot = l.hasRestored.Load()
 	var why *rules.Finding
 	byRaft := f.Kind == rules.RuleBroken && f.Finding != nil && f.Finding.Certain // the Raft's violation is the failure
-	if !byRaft && f.ExplainByService(l.findCause(f)) {
-		why = f.Finding
+	if !byRaft {
+		if cause := l.findCause(f); f.ExplainByService(cause) {
+			why = cause
+		}
 	}
 	if f.Finding != nil && why == nil {
 		verdict = &linearizability.Verdict{} // the timeline ends with the Raft's violation

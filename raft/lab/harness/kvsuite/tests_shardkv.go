@@ -41,8 +41,7 @@ func newShardKV(l *testRun, groups, keys int) *shardRun {
 		s.keys = append(s.keys, key(n))
 	}
 	l.calls = causes.NewRecorder(l.Servers + groups*perGroup)
-	s.shardKV = &shardKV{s: s, ShardKV: &causes.ShardKV{Recorder: l.calls, Shard: shardKVShard,
-		Group: func(server int) int { group, _ := s.groupIn(server); return group }}}
+	s.shardKV = &shardKV{s: s, ShardKV: &causes.ShardKV{Recorder: l.calls, Shard: shardKVShard, Locate: s.groupIn}}
 	s.sck = s.controller()
 	s.readNewConfigs()
 	for range groups {

@@ -208,7 +208,8 @@ func (s *service) shardKV() *causes.ShardKV {
 	if o.Owners == nil || run.Shards {
 		return nil
 	}
-	o.Recorder, o.Group = s.calls, func(server int) int { return s.servers[server].id }
+	o.Recorder = s.calls
+	o.Locate = func(server int) (int, int) { return s.servers[server].id, server - s.servers[server].firstServer }
 	o.Shard = func(key string) int { return int((key + "\x00")[0]) % len(o.Owners[0]) } // the course's key2shard
 	return o
 }

@@ -292,6 +292,14 @@ func RPC(event labrpc.Event) {
 	})
 }
 
+// Reply returns the reply that the call in e has received, as its handler left it, or nil.
+func (e *Execution) Reply() *Value {
+	if received := e.ValueOf(message); received != nil {
+		return received.source.Value()
+	}
+	return nil
+}
+
 // addMessage records the struct that g passes to the network. argument is the same struct as an operand, or nil.
 func (r *Recording) addMessage(g *goroutine, e *Execution, data any, argument *Value) Ref {
 	g.message = Ref{}

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -41,8 +42,9 @@ func (t *Timeline) AddClientOps(ops []linearizability.Op, verdict linearizabilit
 		start = t.Events[0].at()
 	}
 	added := clientEvents(ops, verdict, start)
-	if cause != nil {
-		t.Recording.explainService(t.Events, cause, returnOf(ops, cause))
+	t.explainClients(ops, cause, violated)
+	hasRule := cause != nil && cause.Rule != ""
+	if hasRule {
 		for _, note := range cause.Notes {
 			if note.Actor != "" {
 				note.Server = t.columnOf(note.Actor)
@@ -52,16 +54,9 @@ func (t *Timeline) AddClientOps(ops []linearizability.Op, verdict linearizabilit
 		at := cmp.Or(cause.At, time.Duration(t.End*float64(time.Millisecond)))
 		added = append(added, Note{At: at, Server: cause.Server, Text: cause.Text}.event("fault"))
 	}
-	// A single server's clients nearly always have some operation in flight, which says nothing unless it is stuck.
-	isWaiting := func(op linearizability.Op) bool {
-		return op.Return == 0 && (len(t.Servers) > 1 || t.End-milliseconds(op.Call) > milliseconds(StuckAfter))
-	}
-	if i := slices.IndexFunc(ops, isWaiting); i >= 0 && !violated {
-		t.Recording.explainClerk(t.Events, ops[i].Client)
-	}
 	proof := t.merge(added)
 	if !violated {
-		if cause != nil {
+		if hasRule {
 			t.Events = append(t.Events, TimelineEvent{"at": t.End, "kind": "broken", "server": serverOrNil(cause.Server),
 				"rule": string(cause.Rule), "text": cause.Text, "proof": proof})
 		}
@@ -71,6 +66,31 @@ func (t *Timeline) AddClientOps(ops []linearizability.Op, verdict linearizabilit
 	t.End = max(t.End, milliseconds(last.Return))
 	t.Events = append(t.Events, TimelineEvent{"at": t.End, "kind": "broken", "server": serverOrNil(last.Server - 1),
 		"rule": NotLinearizable, "text": verdict.Text, "proof": proof})
+}
+
+// explainClients chooses the recorded lines of the service and the Clerk. cause may be nil.
+func (t *Timeline) explainClients(ops []linearizability.Op, cause *Finding, violated bool) {
+	oldest := slices.IndexFunc(ops, func(op linearizability.Op) bool { return op.Return == 0 })
+	if cause != nil && cause.IsRetry && oldest >= 0 {
+		t.Recording.explainRetry(t.Events, ops[oldest].Client, cause.At)
+		return
+	}
+	if cause != nil {
+		t.Recording.explainService(t.Events, cause, returnOf(ops, cause))
+	}
+	// A single server's clients nearly always have some operation in flight, which says nothing unless it is stuck.
+	isWaiting := func(op linearizability.Op) bool {
+		return op.Return == 0 && (len(t.Servers) > 1 || t.End-milliseconds(op.Call) > milliseconds(StuckAfter))
+	}
+	if i := slices.IndexFunc(ops, isWaiting); i >= 0 && !violated {
+		t.Recording.explainClerk(t.Events, ops[i].Client)
+	}
+}
+
+// NotReturned returns the diagnosis for an operation that is stuck for an unknown reason. It has no rule.
+func NotReturned(op linearizability.Op) *Finding {
+	text := fmt.Sprintf("client %d has not returned from %v, which it called at %.3f s", op.Client, op, op.Call.Seconds())
+	return &Finding{Label: "Stalled", Server: -1, Hints: []string{}, Text: text}
 }
 
 // StuckAfter is how long an operation must have waited for a report to say so.

@@ -76,6 +76,7 @@
 //	recorded_service.go      the chain for a service's bug
 //	recorded_store.go        whether a store had the value that a read lacks
 //	recorded_requests.go     the lines that last handled a request which got no reply
+//	recorded_retries.go      the lines behind the reply that a client keeps getting
 //	recorded_maps.go         the change of one entry of a map, as text
 //	recorded_text.go         a recording as text
 //

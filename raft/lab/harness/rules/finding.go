@@ -49,7 +49,9 @@ type Finding struct {
 	// Unrelated is set if the lab cannot tell whether the finding led to the test's failure.
 	Unrelated bool `json:"unrelated,omitempty"`
 	// Service is set if the rule is for a service, not for the Raft underneath it.
-	Service  bool   `json:"service,omitempty"`
+	Service bool `json:"service,omitempty"`
+	// IsRetry is set if At is the time of a reply after which the longest-waiting client has tried again.
+	IsRetry  bool   `json:"-"`
 	Sentence string `json:"sentence"` // the rule's statement
 	Where    string `json:"where"`    // the rule's source
 	// Proof explains, for some rules of services, why the Raft cannot be the cause.

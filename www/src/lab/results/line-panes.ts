@@ -64,8 +64,8 @@ export function chainPane(model: Model): HTMLElement {
     const more = [...chain, ...(waiters ?? []), ...(locks ?? [])].filter((remark) => remark !== first).length;
     const all = h(
       "details",
-      {},
-      h("summary", {}, count(more, "more line")),
+      { open: !drawn?.code && chain.length > 0 }, // the lines behind a reply have no line to start at
+      h("summary", {}, count(more, first ? "more line" : "line")),
       ...list(waiters ? "Who holds the lock" : "What led to the failure", chain),
       ...list("Who waits", waiters),
       ...list(waiters ? "Other locks" : "Locks", locks),

@@ -50,7 +50,7 @@ func (r *Shards) cause(s Symptom) *rules.Finding {
 	case rules.Contradiction:
 		return r.contradiction(s.Ops, s.Verdict)
 	case NoAnswer, TooSlow, rules.Timeout:
-		return cmp.Or(r.unanswered(s.Ops, s.At), r.unfinishedMove(ChangeUnfinished, freeze, install, remove))
+		return r.stall(s.Ops, s.At)
 	case WrongConfig:
 		return r.unfinishedMove(ChangeUnfinished, freeze, install)
 	case StaysLarge:

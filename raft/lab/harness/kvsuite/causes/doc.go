@@ -20,6 +20,7 @@
 //	servers.go     rules for what a server must do before it replies
 //	versions.go    rules for versioned Puts
 //	waiting.go     replies that are late or missing
+//	retries.go     what the servers answer a client that keeps retrying
 //	machines.go    replicated state machines
 //	panics.go      a type that is not registered
 //

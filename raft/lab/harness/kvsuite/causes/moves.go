@@ -167,6 +167,40 @@ func (r *Shards) BlockedGroup(now time.Duration) int {
 	return 0
 }
 
+// stall returns the step that a client or a move lacks, with the last reply to that client. It may return nil.
+func (r *Shards) stall(ops []linearizability.Op, now time.Duration) *rules.Finding {
+	stall := cmp.Or(r.unanswered(ops, now), r.unfinishedMove(ChangeUnfinished, freeze, install, remove))
+	i := waiting(ops, now)
+	if i < 0 {
+		return stall
+	}
+	op, client := ops[i], fmt.Sprintf("client %d", ops[i].Client)
+	var replies []reply
+	var asked, queried *request // the client's last requests to a group, and to the configuration store
+	for _, q := range r.requests {
+		switch {
+		case q.sent < op.Call || r.names[q.clerk] != client:
+		case q.group == 0:
+			queried = q
+		case q.key == op.Key:
+			asked = q
+			if q.replied && !isWrongLeader(q.err) {
+				replies = append(replies, reply{q.handled, q.group, q.server, q.err})
+			}
+		}
+	}
+	if len(replies) == 0 {
+		return stall
+	}
+	// Some Clerks ask a group only once, and then poll for another configuration.
+	last := &replies[len(replies)-1]
+	if isPolling := last.at == asked.handled && queried != nil && now-queried.sent < longWait; !isPolling {
+		last = repeated(replies, now)
+	}
+	isMisdirected := stall != nil && stall.Rule == ConfigNotReread && r.neverArrived(asked.shard, asked.group)
+	return withReply(stall, op, last, isMisdirected)
+}
+
 // unanswered returns the step that a waiting client lacks: reading the configuration, or the arrival of its shard.
 func (r *Shards) unanswered(ops []linearizability.Op, now time.Duration) *rules.Finding {
 	op := waiting(ops, now)

@@ -36,14 +36,19 @@ var ServersDiffer = define("nondeterministic-config",
 	"Two servers have applied the same log. What else does the result depend on?",
 	"Go iterates over a map in random order. Sort the keys first.")
 
-// A ShardKV records the client requests of the sharded service until 2024. Group maps a server to its group, and Shard
-// maps a key to its shard.
+// A ShardKV records the client requests of the sharded service until 2024. Locate maps a server to its group and its
+// number there, and Shard maps a key to its shard.
 type ShardKV struct {
 	*Recorder
-	Group func(server int) int
-	Shard func(key string) int
+	Locate func(server int) (group, index int)
+	Shard  func(key string) int
 	// Owners has the group of each shard, by configuration number.
 	Owners [][]int
+}
+
+func (r *ShardKV) groupOf(server int) int {
+	group, _ := r.Locate(server)
+	return group
 }
 
 // A served records a client request that a group has executed.
@@ -62,7 +67,7 @@ func (r *ShardKV) CheckOwnership(ops []linearizability.Op) *rules.Finding {
 	for op := range ops {
 		// Only the first attempt counts, because a group may answer a retry from its cache after the shard has moved.
 		if calls := l.delivered(op); len(calls) > 0 && wasExecuted(calls[0].reply) {
-			all = append(all, served{calls[0], r.Shard(ops[op].Key), r.Group(calls[0].server), 0})
+			all = append(all, served{calls[0], r.Shard(ops[op].Key), r.groupOf(calls[0].server), 0})
 		}
 	}
 	slices.SortFunc(all, func(a, b served) int { return cmp.Compare(a.handled, b.handled) })
@@ -115,8 +120,8 @@ func (r *ShardKV) contradiction(ops []linearizability.Op, verdict linearizabilit
 			return nil
 		}
 		return observed("Observed", rule, got.handled, -1, "%s read from group %d %s %v; that write had first reached "+
-			"group %d, and last group %d", l.client(last), r.Group(got.server), how, &ops[write],
-			r.Group(calls[0].server), r.Group(calls[len(calls)-1].server))
+			"group %d, and last group %d", l.client(last), r.groupOf(got.server), how, &ops[write],
+			r.groupOf(calls[0].server), r.groupOf(calls[len(calls)-1].server))
 	}
 	return l.wrongValue(verdict, func(write, _ int) *rules.Finding {
 		return cmp.Or(l.retryWithoutID(write), state(DedupTableNotMoved, "more than one copy of", write))
@@ -131,12 +136,13 @@ func (r *ShardKV) unanswered(ops []linearizability.Op, now time.Duration) *rules
 		return nil // a server may be waiting for its Raft
 	}
 	rule, shard, last := MoveForgotten, r.Shard(ops[op].Key), calls[len(calls)-1]
-	if r.Group(last.server) != r.Owners[num][shard] {
+	if r.groupOf(last.server) != r.Owners[num][shard] {
 		rule = ConfigNotReread
 	}
-	return observed("Stalled", rule, last.sent, -1, "%s has sent %d requests for %v, the last to group %d; "+
+	stall := observed("Stalled", rule, last.sent, -1, "%s has sent %d requests for %v, the last to group %d; "+
 		"configuration %d assigns shard %d to group %d",
-		l.client(op), len(calls), &ops[op], r.Group(last.server), num, shard, r.Owners[num][shard])
+		l.client(op), len(calls), &ops[op], r.groupOf(last.server), num, shard, r.Owners[num][shard])
+	return withReply(stall, ops[op], repeated(repliesTo(calls, r.Locate), now), rule == ConfigNotReread)
 }
 
 // ConfigsDiffer returns the finding that servers have computed different configurations.

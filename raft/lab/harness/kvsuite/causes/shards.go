@@ -80,7 +80,8 @@ type request struct {
 	err                      string // the reply's error, or "" until the handler returns
 	got                      string
 	gotVersion               uint64
-	size                     int           // the size of the shard's state in bytes
+	size                     int32         // the size of the shard's state in bytes
+	replied                  bool          // the reply has reached the caller
 	sent, delivered, handled time.Duration // when the request was sent, arrived, and its handler returned; or 0
 	returned                 time.Duration // when the caller's Call returned with a reply or a loss, or 0
 }
@@ -157,7 +158,7 @@ func (r *Shards) ClientRPC(now time.Duration, clerk int64, group, server int, e 
 			return r.checkServed(q)
 		}
 	case labrpc.Replied, labrpc.Lost:
-		q.returned = now
+		q.returned, q.replied = now, e.Step == labrpc.Replied
 		if q.handled > 0 || q.delivered == 0 {
 			delete(r.open, e.Call)
 		}
@@ -210,11 +211,11 @@ func (q *request) readReply(reply any) {
 }
 
 // bytesIn returns the length of the first []byte field of a struct.
-func bytesIn(v any) int {
+func bytesIn(v any) int32 {
 	rv := reflect.Indirect(reflect.ValueOf(v))
 	for i := 0; rv.Kind() == reflect.Struct && i < rv.NumField(); i++ {
 		if f := rv.Field(i); f.Kind() == reflect.Slice && f.Type().Elem().Kind() == reflect.Uint8 {
-			return f.Len()
+			return int32(f.Len())
 		}
 	}
 	return 0

@@ -40,7 +40,7 @@ func waiting(ops []linearizability.Op, now time.Duration) int {
 	return slices.IndexFunc(ops, func(o linearizability.Op) bool { return o.Return == 0 && now-o.Call >= longWait })
 }
 
-// unanswered returns the step that a waiting operation lacks: a request to the leader, or a reply.
+// unanswered returns the step that a waiting operation lacks: a request to the leader, a reply, or one that it accepts.
 func (l *analysis) unanswered(now time.Duration) *rules.Finding {
 	op, leads := waiting(l.ops, now), l.leaderAt(now)
 	calls := l.callsOf[op]
@@ -67,7 +67,8 @@ func (l *analysis) unanswered(now time.Duration) *rules.Finding {
 		return observed("Stalled", ClientSticksToServer, last.sent, -1, "server %d acted as leader at %s, but %s has "+
 			"not sent it %v since", leads.server, seconds(leads.since), l.client(op), o)
 	}
-	return nil
+	replies := repliesTo(calls, func(server int) (int, int) { return 0, server })
+	return withReply(nil, l.ops[op], repeated(replies, now), false)
 }
 
 // RaftStalled reports whether the leader has been replicating a waiting client's command for a long time without

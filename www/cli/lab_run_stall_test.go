@@ -1,0 +1,63 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"tabraft/raft/lab/tool/checkout/sample"
+	"tabraft/raft/testkit/tier"
+)
+
+// An interrupter is an output that presses Ctrl-C as soon as it has got a text.
+type interrupter struct {
+	out       bytes.Buffer
+	text      string
+	interrupt func()
+}
+
+func (w *interrupter) Write(p []byte) (int, error) {
+	w.out.Write(p)
+	if strings.Contains(w.out.String(), w.text) {
+		w.interrupt()
+	}
+	return len(p), nil
+}
+
+// runUntil runs a service's test until it has printed a text, and returns both outputs.
+func runUntil(t *testing.T, text, root, folder string, flags ...string) string {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	w := &interrupter{text: text, interrupt: cancel}
+	labRun(ctx, append(flags, "-seed", "1", filepath.Join(root, "src", folder)), w, w)
+	return w.out.String()
+}
+
+const acceptsGet = `"KVServer.Get", &args, &reply) && reply.Err != ErrWrongLeader`
+
+func TestReportSaysWhatARetryingClientIsAnswered(t *testing.T) {
+	tier.Lab(t)
+	for folder, c := range map[string]struct {
+		old, replacement, test string
+		want                   []string
+	}{
+		"kvraft": {acceptsGet, acceptsGet + ` && reply.Err == "Ok"`, "Basic4A",
+			[]string{"with OK", "server.go:", "`reply.Err == \"Ok\"` was false"}},
+		"shardkv": {"next.Num == config.Num+1 {", "next.Num == config.Num {", "JoinLeave",
+			[]string{"of group 1 still answered client 0 with ErrWrongGroup", "`s.Phase != Serving` was true"}},
+		"shardkv1": {"num: num, serves: true", "num: num", "JoinBasic",
+			[]string{"of group 2 still answered client 0 with ErrWrongGroup", "`s.serves` was false"}},
+	} {
+		t.Run(folder, func(t *testing.T) {
+			root := sample.AllServices(t, "../..").Replace(t, c.old, c.replacement).Write(t)
+			out := runUntil(t, "Again:", root, folder, "-builtin", "-run", c.test)
+			t.Log(out)
+			for _, text := range c.want {
+				wantInOrder(t, out, "Explaining", "Stalled:", text)
+			}
+			wantNone(t, out, "Code:", "found no line")
+		})
+	}
+}
