@@ -159,7 +159,7 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 		printUntestedParts(stdout, dir)
 	}
 	if report.Shown() != nil && !o.asJSON {
-		o.explain(ctx, report, dir, stdout)
+		o.explain(ctx, report, dir, stdout, stderr)
 		o.fallback.printRaceBehindFailure(ctx, report, stdout)
 	}
 	return report.Passed() && !(o.strict && report.Found()), err
@@ -293,6 +293,9 @@ func (o *labRunOptions) test(ctx context.Context, program string, stdout, stderr
 	options := o.Options
 	if o.Count == 1 && !o.asJSON {
 		options.Started = progress.start
+	}
+	options.Stalled = func(test string, seed uint64, text string) {
+		progress.print(fmt.Sprintf("Test%s with seed %d %s.", test, seed, text))
 	}
 	options.RaceCheck = o.fallback.check()
 	report, err := builder.Run(ctx, program, options)

@@ -135,8 +135,8 @@ func (o *labRunOptions) runOwn(
 ) (*builder.Report, error) {
 	asked := *o
 	o.Cases, o.Run = own.cases, ""
-	o.Once = func(ctx context.Context, test suite.Case, seed uint64) (builder.Result, error) {
-		return own.programs[test.Name].Run(ctx, test.Name, seed)
+	o.Once = func(ctx context.Context, test suite.Case, seed uint64, stalled func(string)) (builder.Result, error) {
+		return own.programs[test.Name].Watch(ctx, test.Name, seed, stalled)
 	}
 	o.Replay = o.replay(at, "Test")
 	o.recorded = func(ctx context.Context, test string, seed uint64, until time.Duration) (builder.Result, error) {

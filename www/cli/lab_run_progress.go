@@ -18,6 +18,7 @@ type progress struct {
 	began   time.Time
 	width   int
 	done    int      // the number of finished runs
+	of      int      // the number of all runs
 	running []string // the tests that have not ended, the oldest first
 }
 
@@ -45,8 +46,15 @@ func (p *progress) end(test string) {
 	p.clear()
 }
 
+// print prints a line above the bar.
+func (p *progress) print(line string) {
+	p.clear()
+	fmt.Fprintln(p.w, line)
+	p.show(p.done, p.of)
+}
+
 func (p *progress) show(done, of int) {
-	p.done = done
+	p.done, p.of = done, of
 	if !p.tty || of == 0 {
 		return
 	}

@@ -23,22 +23,24 @@ import (
 
 // explain prints the report of one run, which comes from a recorded replay if the flags allow one. The results of the
 // slower searches follow, so that the student can read the report meanwhile.
-func (o *labRunOptions) explain(ctx context.Context, report *builder.Report, dir string, stdout io.Writer) {
+func (o *labRunOptions) explain(ctx context.Context, report *builder.Report, dir string, stdout, stderr io.Writer) {
 	run := report.Shown()
 	r := *run
-	fmt.Fprintf(stdout, "\nExplaining %s with seed %d", r.Test, r.Seed)
+	source := ""
 	switch f := cmp.Or(r.Failure, r.Beyond); {
 	case o.race: // recording reads variables without locks, which -race would report
 	case o.Real || r.RealTime:
 		f.Replay = "your variables could not be recorded, because a run in real time cannot be replayed."
 	case ctx.Err() == nil:
+		// The replay takes longer than the run did, so it must not hold back the diagnosis.
+		fmt.Fprintf(stderr, "examining Test%s%s\n", r.Test, knownSoFar(f))
 		if r = o.recorded.Record(ctx, r); cmp.Or(r.Failure, r.Beyond) != f {
-			fmt.Fprint(stdout, ", from a recorded replay")
+			source = ", from a recorded replay"
 		}
 	}
 	o.blameField(r, dir)
 	r.FollowsGuide = o.opened != nil && !submission.NeedsImport(o.opened.From.Checkout())
-	fmt.Fprintln(stdout, ":")
+	fmt.Fprintf(stdout, "\nExplaining %s with seed %d%s:\n", run.Test, run.Seed, source)
 	if o.verbose {
 		if r.Output != "" {
 			fmt.Fprintf(stdout, "  Output of your code:\n%s\n", r.Output)
@@ -64,6 +66,14 @@ func (o *labRunOptions) explain(ctx context.Context, report *builder.Report, dir
 		fmt.Fprint(stdout, " For a debugger: ", shell.Line("tabraft", "lab", "serve", dir))
 	}
 	fmt.Fprintln(stdout)
+}
+
+// knownSoFar returns a clause with a failure's diagnosis, or "" if it has none.
+func knownSoFar(f *suite.Failure) string {
+	if f.Diagnosis == nil {
+		return ""
+	}
+	return "; known so far: " + f.Diagnosis.Text
 }
 
 // canFindFault reports whether a run, which may be nil, calls for findFault. A data race's lines show who is at fault.

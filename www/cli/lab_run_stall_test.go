@@ -46,18 +46,37 @@ func TestReportSaysWhatARetryingClientIsAnswered(t *testing.T) {
 		"kvraft": {acceptsGet, acceptsGet + ` && reply.Err == "Ok"`, "Basic4A",
 			[]string{"with OK", "server.go:", "`reply.Err == \"Ok\"` was false"}},
 		"shardkv": {"next.Num == config.Num+1 {", "next.Num == config.Num {", "JoinLeave",
-			[]string{"of group 1 still answered client 0 with ErrWrongGroup", "`s.Phase != Serving` was true"}},
-		"shardkv1": {"num: num, serves: true", "num: num", "JoinBasic",
-			[]string{"of group 2 still answered client 0 with ErrWrongGroup", "`s.serves` was false"}},
+			[]string{"of group 1 answered client 0 with ErrWrongGroup", "`s.Phase != Serving` was true"}},
+		"shardkv1": {"s.serves {\n\t\t\ts.data.Put", "!s.serves {\n\t\t\ts.data.Put", "StaticOneShardGroup",
+			[]string{"of group 1 answered client 0 with ErrWrongGroup", "`s.serves` was true"}},
 	} {
 		t.Run(folder, func(t *testing.T) {
 			root := sample.AllServices(t, "../..").Replace(t, c.old, c.replacement).Write(t)
 			out := runUntil(t, "Again:", root, folder, "-builtin", "-run", c.test)
-			t.Log(out)
 			for _, text := range c.want {
 				wantInOrder(t, out, "Explaining", "Stalled:", text)
 			}
-			wantNone(t, out, "Code:", "found no line")
+			wantNone(t, out, "Code:", "found no line", " raft.go:")
 		})
 	}
+}
+
+func TestHangIsNamedBeforeTheTestEndsAndBeforeItsReplay(t *testing.T) {
+	tier.Lab(t)
+	root := sample.Checkout(t, "../..", "").With("src/kvraft/course_test.go", serviceTests).
+		Replace(t, acceptsGet, acceptsGet+" && false").Write(t)
+	for _, flags := range [][]string{{"-run", "Result"}, {"-builtin", "-run", "Basic3A"}} {
+		out := runUntil(t, "known so far", root, "kvraft", flags...)
+		const stall = "answered client 0 with OK"
+		wantInOrder(t, out, "with seed 1 is still running after 2", stall, "FAILED", "known so far", stall,
+			"Explaining", stall, "the replay was interrupted")
+	}
+}
+
+func TestStuckControllerIsNamedEarly(t *testing.T) {
+	tier.Lab(t)
+	root := sample.Services(t, "../..").
+		Replace(t, "s.data.Restore(state)", "select {}").Write(t)
+	out := runUntil(t, "still running", root, "shardkv1", "-builtin", "-run", "JoinBasic")
+	wantInOrder(t, out, "is still running after 2", "no InstallShard of shard")
 }

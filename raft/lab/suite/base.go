@@ -104,6 +104,8 @@ type Subject interface {
 	// RaftFailureKind returns the kind that a Raft test would report for this failure. That kind determines which Raft
 	// rules may explain the failure. Like Report, the method may be called while goroutines of the test are running.
 	RaftFailureKind(f *Failure) rules.Kind
+	// Stall is the function that StallWatch.Tick takes.
+	Stall(now time.Duration) *rules.Finding
 	// Report adds the subject's own details to a result.
 	Report(r *Result)
 }

@@ -70,6 +70,7 @@
 //	                control of a run: virtual time, deadlocks, endless loops, panics
 //	delays.go experiment.go
 //	                the delays of a seed, and the runs that delay a single line instead
+//	stall.go        tells the host of a hang while the run goes on
 //	crypto.go       the bytes of crypto/rand in a native run
 //	recorded.go     the replay of an instrumented program: see package record
 //	suite.go gotest.go patched.go result.go

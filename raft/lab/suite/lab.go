@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labrpc"
@@ -105,6 +106,9 @@ func (l *lab) Commits() int { return len(l.chosen) - 1 }
 
 // RaftFailureKind implements Subject.
 func (l *lab) RaftFailureKind(f *Failure) rules.Kind { return f.Kind }
+
+// Stall implements Subject. The tests of a Raft wait only for a few seconds.
+func (l *lab) Stall(time.Duration) *rules.Finding { return nil }
 
 // Report implements Subject.
 func (l *lab) Report(r *Result) {

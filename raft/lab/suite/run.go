@@ -51,6 +51,7 @@ func (l *Base) main() {
 // not return.
 func (l *Base) supervise(over chan struct{}) {
 	var failedAt time.Time
+	stalls := StallWatch{Report: l.options.OnStall}
 	for {
 		select {
 		case <-over:
@@ -79,6 +80,8 @@ func (l *Base) supervise(over chan struct{}) {
 			l.failBlocked(c)
 		case l.Now() > TestLimit+CallLimit:
 			l.failWaiting(rules.Timeout, fmt.Sprintf("the test has taken longer than %v", TestLimit))
+		default:
+			stalls.Tick(l.began, l.subject.Stall)
 		}
 	}
 }

@@ -55,6 +55,8 @@ type Options struct {
 	// OnFinding, if not nil, is called as soon as a run in mode Complete has its first finding, with the result that
 	// the run would have if it ended there. This preserves the finding if the process crashes later.
 	OnFinding func(Result)
+	// OnStall, if not nil, is the Report of each run's StallWatch.
+	OnStall func(text string)
 	// onRPC, if not nil, receives each step of each RPC.
 	onRPC func(labrpc.Event)
 }

@@ -37,6 +37,7 @@ export interface RunRequest {
   record?: boolean;
   until?: number;
   races?: boolean;
+  stalls?: boolean;
   original?: Failure;
   experiment?: Experiment;
   replay?: string;

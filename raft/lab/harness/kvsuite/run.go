@@ -69,6 +69,7 @@ type shardObserver interface {
 	explain(*suite.Failure, causes.Symptom) *rules.Finding
 	served() []rules.ShardChange
 	stalled() bool
+	describeStall(ops []linearizability.Op, now time.Duration) *rules.Finding
 	lastAsked(op linearizability.Op) (group int)
 }
 
@@ -186,6 +187,15 @@ func (l *testRun) RaftFailureKind(f *suite.Failure) rules.Kind {
 		return Contradiction
 	}
 	return l.calls.RaftKind(l.symptom(f))
+}
+
+// Stall implements suite.Subject.
+func (l *testRun) Stall(now time.Duration) *rules.Finding {
+	ops := l.history.Ops()
+	if l.shards != nil {
+		return l.shards.describeStall(ops, now)
+	}
+	return l.calls.Stall(ops, now)
 }
 
 func (l *testRun) symptom(f *suite.Failure) causes.Symptom {

@@ -125,6 +125,14 @@ func (s *shardRun) stalled() bool {
 	return s.shardKV == nil && s.requests.Stalled(s.history.Ops(), s.Now(), stallLimit)
 }
 
+// describeStall implements shardObserver.
+func (s *shardRun) describeStall(ops []linearizability.Op, now time.Duration) *rules.Finding {
+	if s.shardKV != nil {
+		return s.shardKV.Stall(ops, now)
+	}
+	return s.requests.Stall(ops, now)
+}
+
 // lastAsked implements shardObserver.
 func (s *shardRun) lastAsked(op linearizability.Op) int { return s.requests.LastAsked(op) }
 

@@ -202,6 +202,26 @@ func (s *service) explain(f *suite.Failure, symptom causes.Symptom, g *group) {
 	f.AddClients(only, symptom.Ops, symptom.Verdict, why)
 }
 
+// stall is the function that suite.StallWatch.Tick takes.
+func (r *Run) stall(now time.Duration) *rules.Finding {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s := r.cluster.service
+	if s == nil || r.failure != nil {
+		return nil
+	}
+	switch ops, older := s.history.Ops(), s.shardKV(); {
+	case r.Shards:
+		return s.moves.Stall(ops, now)
+	case !s.knowsOwners():
+		return causes.BareStall(ops, now)
+	case older != nil:
+		return older.Stall(ops, now)
+	default:
+		return s.calls.Stall(ops, now)
+	}
+}
+
 // shardKV returns the record of a sharded service until 2024, or nil for any other service. The caller holds Run.mu.
 func (s *service) shardKV() *causes.ShardKV {
 	o := &s.configs

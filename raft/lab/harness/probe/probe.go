@@ -131,6 +131,7 @@ func (r *Run) Start() {
 		time.Sleep(rand.N(time.Second)) // some Rafts seed their random numbers from the clock
 	}
 	r.began = time.Now()
+	stalls := suite.StallWatch{Report: r.StallReporter()}
 	r.external.Begin(func() {
 		r.mu.Lock()
 		sent := r.net.bytes()
@@ -139,6 +140,7 @@ func (r *Run) Start() {
 		late := r.external.Elapsed() > r.deadline
 		r.mu.Unlock()
 		r.checkWork()
+		stalls.Tick(r.began, r.stall)
 		if late {
 			message := fmt.Sprintf("the test has not ended after %.0f s", r.Limit.Seconds())
 			r.finish(suite.Failed, r.external.Hangs(message, blockedInStart()))

@@ -20,6 +20,7 @@
 //	locks.go      the holders of locks, and the goroutines that wait for them
 //	submits.go    the calls of an rsm's Submit that have not returned
 //	spin.go       loops that poll without sleeping
+//	aside.go      looking at any run without changing it
 package record
 
 import (

@@ -43,8 +43,10 @@ func (t *Timeline) AddClientOps(ops []linearizability.Op, verdict linearizabilit
 	}
 	added := clientEvents(ops, verdict, start)
 	t.explainClients(ops, cause, violated)
-	hasRule := cause != nil && cause.Rule != ""
-	if hasRule {
+	if cause != nil && cause.IsRetry && cause.Rule == "" { // the timeline has no bug to show
+		cause = nil
+	}
+	if cause != nil {
 		for _, note := range cause.Notes {
 			if note.Actor != "" {
 				note.Server = t.columnOf(note.Actor)
@@ -56,7 +58,7 @@ func (t *Timeline) AddClientOps(ops []linearizability.Op, verdict linearizabilit
 	}
 	proof := t.merge(added)
 	if !violated {
-		if hasRule {
+		if cause != nil {
 			t.Events = append(t.Events, TimelineEvent{"at": t.End, "kind": "broken", "server": serverOrNil(cause.Server),
 				"rule": string(cause.Rule), "text": cause.Text, "proof": proof})
 		}
@@ -95,6 +97,9 @@ func NotReturned(op linearizability.Op) *Finding {
 
 // StuckAfter is how long an operation must have waited for a report to say so.
 const StuckAfter = 2 * time.Second
+
+// StallAfter is how long an operation must have waited for the lab to say so while the test is still running.
+const StallAfter = 20 * time.Second
 
 // returnOf returns the operation that a Clerk has ended in violation of a rule, or nil.
 func returnOf(ops []linearizability.Op, cause *Finding) *linearizability.Op {

@@ -32,6 +32,8 @@ type Request struct {
 	// Races lets a program with the lab's race detector continue after a race, and emit a RacesEvent. Otherwise the
 	// first race ends it: see package race.
 	Races bool `json:"races,omitempty"`
+	// Stalls asks a native program for a StallEvent.
+	Stalls bool `json:"stalls,omitempty"`
 	// Original is the failure of that run, if it had one: see suite.Result.CompareWithRun.
 	Original *suite.Failure `json:"original,omitempty"`
 	// Experiment replaces the seed's delays, in a course's own test. The program then also emits a SitesEvent.
@@ -75,6 +77,7 @@ type Request struct {
 const (
 	ResultEvent  = "result"  // Result: a run has ended
 	FindingEvent = "finding" // Result: a suite.Complete run has its first finding, and continues
+	StallEvent   = "stall"   // string: an operation has waited for long, and the run continues; see suite.StallWatch
 	SitesEvent   = "sites"   // []suite.Site: the lines that an Experiment could have delayed
 	RacesEvent   = "races"   // []race.Race: the data races so far, if Races is set
 	CrashEvent   = "crash"   // CrashReport: the answer to Explain without Test

@@ -24,6 +24,7 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -124,6 +125,26 @@ func (h *Host) StartRecording() {
 	}
 }
 
+// StallReporter returns the function that handles Request.Stalls, or nil. A stall is a diagnosis, so it is withheld
+// along with the rule. In WebAssembly, even the memory for its text could change the run of a seed.
+func (h *Host) StallReporter() func(text string) {
+	if runtime.GOARCH == "wasm" || !h.Stalls || !h.Disclosure.Has(disclosure.Rule) {
+		return nil
+	}
+	return func(text string) {
+		// Package json makes a map, which would draw one of the run's random numbers. Printable text is quoted in the
+		// same way in Go and in JSON.
+		h.send(StallEvent, strconv.AppendQuote(nil, strings.Map(printable, text)))
+	}
+}
+
+func printable(r rune) rune {
+	if strconv.IsPrint(r) {
+		return r
+	}
+	return '?'
+}
+
 func (h *Host) explainCrash() CrashReport {
 	switch crash, found := suite.ExplainCrash(h.Explain); {
 	case !found:
@@ -143,6 +164,7 @@ func (h *Host) runTest(makeRaft any, services []suite.Lab) error {
 	if h.Judge != nil {
 		return h.judge(o)
 	}
+	o.OnStall = h.StallReporter()
 	o.OnFinding = func(r suite.Result) { h.emitResult(FindingEvent, r) }
 	o.After = func(r suite.Result) {
 		h.emitResult(ResultEvent, r)

@@ -48,10 +48,10 @@ func buildBuiltin(t *testing.T, files sample.Files, folder, target string) (prog
 	return program
 }
 
-// buildOwn compiles a checkout's own tests of its Raft.
-func buildOwn(t *testing.T, files sample.Files, target string) (program string) {
+// buildOwn compiles a checkout's own tests of a package.
+func buildOwn(t *testing.T, files sample.Files, folder, target string) (program string) {
 	t.Helper()
-	p, err := checkout.Open(t.Context(), os.DirFS(files.Write(t)), "src/raft")
+	p, err := checkout.Open(t.Context(), os.DirFS(files.Write(t)), "src/"+folder)
 	must.Succeed(t, err)
 	program = toolchain.Executable(t.TempDir(), "tests")
 	_, err = p.Build(t.Context(), target, program)

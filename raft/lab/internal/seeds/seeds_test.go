@@ -70,7 +70,7 @@ func TestSeedRepeatsInATerminal(t *testing.T) {
 	files := withHabits(t, strings.Replace(habits, "{0: true, 1: true, 2: true}", largeMap, 1))
 	for name, c := range map[string]struct{ program, test string }{
 		"built-in tests":   {buildBuiltin(t, files, "raft", native), "FailAgree2B"},
-		"checkout's tests": {buildOwn(t, files, native), "AgreeSlowly1B"},
+		"checkout's tests": {buildOwn(t, files, "raft", native), "AgreeSlowly1B"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var pins []pin

@@ -1,11 +1,14 @@
 package seeds
 
 import (
+	"encoding/json"
 	"testing"
 
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout/sample"
 	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
 
@@ -43,4 +46,27 @@ func TestEachServiceHasItsReleasedRun(t *testing.T) {
 	// WebAssembly is slow to compile, so each of its hosts gets one service. shardkv1 includes kvsrv1 and the rsm.
 	t.Run("page", func(t *testing.T) { check(t, "kvraft", inPage, pageTarget) })
 	t.Run("grader", func(t *testing.T) { check(t, "shardkv1", inGrader, toolchain.SandboxTarget) })
+}
+
+// The first write takes 25 s, and the Raft's timeouts depend on every source of random numbers.
+func TestNamingAStallKeepsTheRun(t *testing.T) {
+	tier.Lab(t)
+	files := withHabits(t, habits).Replace(t, "args := PutAppendArgs{",
+		"if !hasSlept {\nhasSlept = true\ntime.Sleep(25 * time.Second)\n}\nargs := PutAppendArgs{").
+		With("src/kvraft/client.go", "\nvar hasSlept bool\n")
+	for test, program := range map[string]string{
+		"PersistOneClient4A": buildBuiltin(t, files, "kvraft", native),
+		"BusyClient":         buildOwn(t, files, "kvraft", native),
+	} {
+		r, stalls := run{test, suite.FirstLate}, 0
+		var watched suite.Result
+		process := &builder.Process{Path: program, Stalled: func(string) { stalls++ }}
+		must.Succeed(t, process.Run(t.Context(), r.request(), func(_ string, value []byte) error {
+			return json.Unmarshal(value, &watched)
+		}))
+		if stalls != 1 || watched.Verdict != suite.Passed {
+			t.Fatalf("%s has %d stalls: %s", test, stalls, watched.Text(""))
+		}
+		checkPins(t, inTerminal, program, []pin{{r, watched.Digest}})
+	}
 }

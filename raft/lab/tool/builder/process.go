@@ -37,6 +37,8 @@ type Process struct {
 	Path string
 	Dir  string   // the working directory; empty for the current one
 	Env  []string // additional environment variables
+	// Stalled, if not nil, gets the text of a runner.StallEvent.
+	Stalled func(text string)
 
 	Stdout, Stderr Tail
 	CPU            time.Duration // the processor time that the process has used, once it has ended
@@ -52,7 +54,7 @@ func (p *Process) Run(ctx context.Context, r runner.Request, handle func(kind st
 	}
 	defer events.Close()
 	c, token := exec.CommandContext(ctx, p.Path), rand.Text()
-	r.Events = inherit(c, w)
+	r.Events, r.Stalls = inherit(c, w), p.Stalled != nil
 	request, err := json.Marshal(r)
 	c.Dir, c.Stdout, c.Stderr = p.Dir, &p.Stdout, &p.Stderr
 	c.Env = append(c.Environ(), "GORACE=halt_on_error=1") // exit at the first data race, to attribute it to its run
@@ -68,12 +70,9 @@ func (p *Process) Run(ctx context.Context, r runner.Request, handle func(kind st
 	lines := bufio.NewScanner(events)
 	lines.Buffer(nil, maxEvent)
 	for err == nil && lines.Scan() {
-		event, ok := bytes.CutPrefix(lines.Bytes(), []byte(token+" "))
-		if kind, value, _ := bytes.Cut(event, []byte(" ")); ok && string(kind) == runner.RefusedEvent {
-			var why string
-			err = cmp.Or(json.Unmarshal(value, &why), error(&RefusedError{why}))
-		} else if ok {
-			err = handle(string(kind), value)
+		if event, ok := bytes.CutPrefix(lines.Bytes(), []byte(token+" ")); ok {
+			kind, value, _ := bytes.Cut(event, []byte(" "))
+			err = p.dispatch(string(kind), value, handle)
 		}
 	}
 	io.Copy(io.Discard, events)
@@ -93,6 +92,22 @@ func (p *Process) Run(ctx context.Context, r runner.Request, handle func(kind st
 		}
 	}
 	return cmp.Or(ctx.Err(), err)
+}
+
+// dispatch handles the events that are the same for all requests, and passes the others to handle.
+func (p *Process) dispatch(kind string, value []byte, handle func(kind string, value []byte) error) error {
+	if kind != runner.RefusedEvent && kind != runner.StallEvent {
+		return handle(kind, value)
+	}
+	var text string
+	if err := json.Unmarshal(value, &text); err != nil {
+		return err
+	}
+	if kind == runner.RefusedEvent {
+		return &RefusedError{text}
+	}
+	p.Stalled(text)
+	return nil
 }
 
 // Output returns the last lines that the program has printed so far.

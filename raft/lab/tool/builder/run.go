@@ -35,13 +35,16 @@ type Options struct {
 	// Judge lets the course's steps run to their end, and reports the lab's findings separately: see suite.Judge. If
 	// Judge is false, the first finding fails a run.
 	Judge bool
-	// Once, if not nil, performs each run in place of the test program.
-	Once func(ctx context.Context, test suite.Case, seed uint64) (Result, error)
+	// Once, if not nil, performs each run in place of the test program. stalled is for Process.Stalled.
+	Once func(ctx context.Context, test suite.Case, seed uint64, stalled func(text string)) (Result, error)
 	// RaceCheck, if not nil, repeats each run that passes.
 	RaceCheck RaceCheck
 	// Started, if not nil, is called before each run, never concurrently with itself or with Done. Its parameters are
 	// the test's ID and the total number of runs.
 	Started func(test string, of int)
+	// Stalled, if not nil, is called like Started when an operation has waited for long, at most once per test. The
+	// run continues. text is a clause that follows the test's name.
+	Stalled func(test string, seed uint64, text string)
 	// Done, if not nil, is called after each run, never concurrently and in no particular order. Its parameters are the
 	// run's result, the number of finished runs, and the total number of runs.
 	Done func(r suite.Result, done, of int)
@@ -110,6 +113,20 @@ func Run(ctx context.Context, program string, o Options) (*Report, error) {
 			stop(ErrLoops)
 		}
 	}
+	hasStalled := map[string]bool{}
+	stallsOf := func(t task) func(string) {
+		if o.Stalled == nil {
+			return nil
+		}
+		return func(text string) {
+			mu.Lock()
+			defer mu.Unlock()
+			if test := t.test.ID(); !hasStalled[test] {
+				hasStalled[test] = true
+				o.Stalled(test, t.seed, text)
+			}
+		}
+	}
 	for range o.Parallel {
 		wg.Go(func() {
 			for t := range queue {
@@ -118,7 +135,7 @@ func Run(ctx context.Context, program string, o Options) (*Report, error) {
 					o.Started(t.test.ID(), report.Of)
 					mu.Unlock()
 				}
-				if r, err := o.runTask(ctx, program, t); err != nil {
+				if r, err := o.runTask(ctx, program, t, stallsOf(t)); err != nil {
 					stop(err)
 				} else {
 					done(o.RaceCheck.after(ctx, t.test, r))
@@ -198,16 +215,16 @@ func (o Options) locateLoop(f *suite.Failure) {
 }
 
 // runTask makes a run, and the further ones that its verdict needs.
-func (o Options) runTask(ctx context.Context, program string, t task) (Result, error) {
+func (o Options) runTask(ctx context.Context, program string, t task, stalled func(string)) (Result, error) {
 	if o.Once != nil {
-		return o.Once(ctx, t.test, t.seed)
+		return o.Once(ctx, t.test, t.seed, stalled)
 	}
-	r, err := runProgram(ctx, program, o.Real, t)
+	r, err := runProgram(ctx, &Process{Path: program, Stalled: stalled}, o.Real, t)
 	if err != nil || !o.Judge {
 		return r, err
 	}
 	return Judge(r, func(mode suite.Mode) (Result, error) {
-		return runProgram(ctx, program, o.Real, task{t.test, t.seed, mode})
+		return runProgram(ctx, &Process{Path: program}, o.Real, task{t.test, t.seed, mode})
 	})
 }
 
@@ -224,13 +241,12 @@ func Judge(first Result, again func(suite.Mode) (Result, error)) (r Result, err 
 	return r, err
 }
 
-func runProgram(ctx context.Context, program string, real bool, t task) (Result, error) {
-	return runRequest(ctx, program, runner.Request{Test: t.test.ID(), Seed: t.seed, Mode: t.mode, Real: real}, t.test)
+func runProgram(ctx context.Context, p *Process, real bool, t task) (Result, error) {
+	return runRequest(ctx, p, runner.Request{Test: t.test.ID(), Seed: t.seed, Mode: t.mode, Real: real}, t.test)
 }
 
 // runRequest starts the program for one run. A crash is a result, and not an error.
-func runRequest(ctx context.Context, program string, request runner.Request, test suite.Case) (Result, error) {
-	p := &Process{Path: program}
+func runRequest(ctx context.Context, p *Process, request runner.Request, test suite.Case) (Result, error) {
 	var r Result
 	var finding *suite.Failure // the run's first finding
 	err := p.Run(ctx, request, func(kind string, value []byte) error {

@@ -32,5 +32,6 @@ func (p *Package) instrument(copies map[string]string) {
 func (p *Program) Replay(ctx context.Context, test string, seed uint64, until time.Duration) (builder.Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, builder.ReplayLimit)
 	defer cancel()
-	return p.runOnce(ctx, runner.Request{Test: test, Seed: seed, Record: true, Until: until})
+	e, err := p.execute(ctx, runner.Request{Test: test, Seed: seed, Record: true, Until: until}, nil)
+	return e.Result, err
 }

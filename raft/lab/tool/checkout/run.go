@@ -30,10 +30,15 @@ type Program struct {
 // Run runs a test once. If the code under test stops virtual time, for example with a busy loop, the test is repeated
 // in real time with a warning.
 func (p *Program) Run(ctx context.Context, test string, seed uint64) (builder.Result, error) {
+	return p.Watch(ctx, test, seed, nil)
+}
+
+// Watch is like Run, with a function for builder.Process.Stalled.
+func (p *Program) Watch(ctx context.Context, test string, seed uint64, stalled func(string)) (builder.Result, error) {
 	request := runner.Request{Test: test, Seed: seed, Real: p.Real || p.needsRealTime.Load()}
-	r, err := p.runOnce(ctx, request)
+	r, err := p.execute(ctx, request, stalled)
 	if err != nil || request.Real || r.Verdict != suite.Untested {
-		return r, err
+		return r.Result, err
 	}
 	why, which := strings.ReplaceAll(r.Why, "\n", " "), "this test runs"
 	if !strings.HasPrefix(r.Why, probe.TooSlow) {
@@ -41,10 +46,10 @@ func (p *Program) Run(ctx context.Context, test string, seed uint64) (builder.Re
 		which = "this test and the following ones run"
 	}
 	request.Real = true
-	r, err = p.runOnce(ctx, request)
+	r, err = p.execute(ctx, request, stalled)
 	r.Warnings = append(r.Warnings,
 		fmt.Sprintf("%s in real time, because virtual time did not work: %s", which, why))
-	return r, err
+	return r.Result, err
 }
 
 // An execution is the result of a process.
@@ -54,14 +59,9 @@ type execution struct {
 	cpu   time.Duration
 }
 
-func (p *Program) runOnce(ctx context.Context, request runner.Request) (builder.Result, error) {
-	e, err := p.execute(ctx, request)
-	return e.Result, err
-}
-
-func (p *Program) execute(ctx context.Context, request runner.Request) (e execution, err error) {
+func (p *Program) execute(ctx context.Context, request runner.Request, stalled func(string)) (e execution, err error) {
 	var r builder.Result
-	process, began := &builder.Process{Path: p.Path, Dir: p.Dir, Env: p.Env}, time.Now()
+	process, began := &builder.Process{Path: p.Path, Dir: p.Dir, Env: p.Env, Stalled: stalled}, time.Now()
 	err = process.Run(ctx, request, func(kind string, value []byte) error {
 		if kind == runner.SitesEvent {
 			return json.Unmarshal(value, &e.sites)

@@ -110,7 +110,7 @@ func (s *scan) run(ctx context.Context, i int, site suite.Site) (execution, erro
 	}
 	e, err := s.program.execute(ctx, runner.Request{
 		Test: s.failed.Test, Seed: s.failed.Seed + uint64(i), Experiment: &suite.Experiment{Site: site, MaxCPU: left},
-	})
+	}, nil)
 	s.usedCPU += e.cpu
 	if err == nil && e.Verdict == suite.Untested {
 		err = errUnfinished

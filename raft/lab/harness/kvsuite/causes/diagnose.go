@@ -1,8 +1,10 @@
 package causes
 
 import (
+	"cmp"
 	"time"
 
+	"tabraft/raft/lab/harness/record"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/linearizability"
 )
@@ -74,4 +76,29 @@ func (r *Recorder) Explain(s Symptom) *rules.Finding {
 		return Panicked(s.Message)
 	}
 	return nil
+}
+
+// Stall describes an operation of an unsharded service that has waited for rules.StallAfter, or returns nil. Unlike
+// Explain, it may be called in the middle of a run, which it does not change.
+func (r *Recorder) Stall(ops []linearizability.Op, now time.Duration) *rules.Finding {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return stallOf(ops, now, func() *rules.Finding { return r.analyze(ops).unanswered(now) })
+}
+
+// BareStall is like Recorder.Stall, for a service whose requests cannot be interpreted.
+func BareStall(ops []linearizability.Op, now time.Duration) *rules.Finding {
+	if op := waiting(ops, now); op >= 0 && now-ops[op].Call >= rules.StallAfter {
+		return rules.NotReturned(ops[op])
+	}
+	return nil
+}
+
+// stallOf is like BareStall, but prefers the result of explain, which may be nil.
+func stallOf(ops []linearizability.Op, now time.Duration, explain func() *rules.Finding) *rules.Finding {
+	stall := BareStall(ops, now)
+	if stall != nil {
+		record.Aside(func() { stall = cmp.Or(explain(), stall) })
+	}
+	return stall
 }

@@ -4,9 +4,13 @@ package causes
 
 import (
 	"cmp"
+	"slices"
+	"time"
 
+	"tabraft/raft/lab/harness/record"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/service/shardkv1/shardcfg"
+	"tabraft/raft/linearizability"
 )
 
 // RaftKind is like Recorder.RaftKind, for groups of the given number of servers. The result group is the ID of a group
@@ -72,4 +76,38 @@ func (r *ShardKV) Explain(s Symptom) *rules.Finding {
 		return r.unanswered(s.Ops, s.At)
 	}
 	return nil
+}
+
+// Stall is like Recorder.Stall.
+func (r *ShardKV) Stall(ops []linearizability.Op, now time.Duration) *rules.Finding {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return stallOf(ops, now, func() *rules.Finding { return r.unanswered(ops, now) })
+}
+
+// Stall is like Recorder.Stall. It also describes the move in which a controller is stuck.
+func (r *Shards) Stall(ops []linearizability.Op, now time.Duration) *rules.Finding {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	stall := stallOf(ops, now, func() *rules.Finding { return r.stall(ops, now) })
+	if stall == nil && r.movesAreStuck(now) {
+		record.Aside(func() { stall = r.unfinishedMove(ChangeUnfinished, freeze, install, remove) })
+	}
+	return stall
+}
+
+// movesAreStuck reports whether controllers have been trying to move shards for rules.StallAfter, without any success.
+func (r *Shards) movesAreStuck(now time.Duration) bool {
+	since := now
+	for _, q := range slices.Backward(r.requests) {
+		if q.method != freeze && q.method != install && q.method != remove {
+			continue
+		}
+		hasPaused := q.returned > 0 && since-q.returned > recentReply
+		if q.ok() || hasPaused {
+			break
+		}
+		since = q.sent
+	}
+	return now-since >= rules.StallAfter
 }
