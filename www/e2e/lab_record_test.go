@@ -60,6 +60,8 @@ func followClearedVote(t *testing.T, tb *tab) {
 	waitCurrentLine(t, tb, "say(rf.votedFor)")
 	askWhy(tb, "rf.votedFor")
 	waitCurrentLine(t, tb, "rf.votedFor = args.CandidateId")
+	waitText(t, tb, ".current-line [aria-live]", ": rf.votedFor = args.CandidateId. This is why rf.votedFor is ",
+		spreadTimeout)
 	askWhy(tb, "args.CandidateId") // leads to the other server
 	waitCurrentLine(t, tb, "CandidateId:")
 	tb.press("b")
@@ -69,6 +71,7 @@ func followClearedVote(t *testing.T, tb *tab) {
 		`[...document.querySelectorAll("main kbd")].every(({ textContent }) => textContent.length > 1)`)
 	tb.eval(editorRoot+`.querySelector(".cm-content").focus()`, nil)
 	tb.shortcut(0, "F10", "F10", 121)
+	waitText(t, tb, ".current-line [aria-live]", "line 89: rf.votedFor = nobody", spreadTimeout)
 	waitCurrentLine(t, tb, "rf.votedFor = nobody")
 	tb.eval(editorRoot+`.querySelector(".cm-lineNumbers .cm-activeLineGutter")
 		.dispatchEvent(new MouseEvent("mousedown", { bubbles: true }))`, nil)

@@ -63,7 +63,7 @@ export function drawPage(
       gapPath(workspace),
       chainPane(model),
       editor,
-      linePane(model.debug.stepper),
+      linePane(model),
       compilerLine(model, editor),
       sincePassed(workspace),
       figure.element,

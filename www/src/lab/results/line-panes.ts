@@ -5,9 +5,10 @@ import { button, h, say } from "../../ui/dom";
 import { count } from "../../ui/labels";
 import { functionName, placeText, type Line, type Remark, type Value } from "../../pictures/recording";
 import { seconds } from "../../pictures/timeline";
+import type { Files } from "../editor/files";
 import type { Model } from "../model";
 import { keyButton, withLinks } from "./controls";
-import type { Stepper } from "./stepper";
+import type { Position, Stepper } from "./stepper";
 
 /** Longer operands and values are shortened to this many characters. */
 const maxLabel = 44;
@@ -76,15 +77,15 @@ export function chainPane(model: Model): HTMLElement {
 }
 
 /** Returns the pane about the current line. */
-export function linePane(stepper: Stepper): HTMLElement {
+export function linePane({ debug: { stepper }, files }: Model): HTMLElement {
   const back = button("Back", () => stepper.back());
   const steps = [
     keyButton("Previous", "⇧F10", () => stepper.previous()),
     keyButton("Next", "F10", () => stepper.next()),
     keyButton("Into", "F11", () => stepper.next(true)),
   ];
-  const [place, number] = [h("span"), h("span", { class: "offscreen" })];
-  const title = h("h2", { tabindex: -1, "aria-live": "polite", translate: "no" }, place, number);
+  const [place, spoken] = [h("span"), h("span", { class: "offscreen" })];
+  const title = h("h2", { tabindex: -1, "aria-live": "polite", "aria-atomic": "true", translate: "no" }, place, spoken);
   const note = h("p", { class: "note", role: "status" });
   const details = h("div");
   const element = h(
@@ -100,13 +101,21 @@ export function linePane(stepper: Stepper): HTMLElement {
     back.hidden = !stepper.canGoBack;
     for (const step of steps) step.disabled = !line;
     say(place, code ? `${line?.server ? `${line.server} in ` : ""}${functionName(code.func)}` : "No line");
-    say(number, code ? `, line ${code.line}` : "");
+    say(spoken, stepper.position ? spokenText(stepper.position, files) : "");
     say(note, stepper.note || (code && !line ? "The recording does not have this line's values." : ""));
     details.replaceChildren(timesRow(stepper), ...(line ? rowsOf(stepper, line) : []));
     if (focused && (!focused.isConnected || focused.matches(":disabled, [hidden]")))
       (details.querySelector("select") ?? title).focus();
   });
   return element;
+}
+
+/** Says what the editor shows of a position: the line's code and, after "why?", the value that came from there. */
+function spokenText({ code, asked }: Position, files: Files): string {
+  const file = files.resolve(code.file),
+    source = files.list.find(({ name }) => name === file)?.text.split("\n")[code.line - 1];
+  const line = `, line ${code.line}${source ? `: ${source.trim()}` : ""}`;
+  return asked ? `${line}. This is why ${asked.name} is ${shorten(asked.value.text)}.` : line;
 }
 
 function rowsOf(stepper: Stepper, line: Line): (HTMLElement | string)[] {
