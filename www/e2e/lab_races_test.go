@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
 
@@ -31,12 +32,9 @@ func (p *pageAPI) writeRaft(name, old, replacement string) {
 // wantRaceNote waits for a result of the check for data races, which must contain some words.
 func wantRaceNote(t *testing.T, tb anyTab, words string) string {
 	t.Helper()
-	waitTrue(t, tb, "the check for data races", labBuildTimeout,
-		fmt.Sprintf(`/^(?!Looking)./.test(document.querySelector(%q).textContent)`, raceNote))
+	waitText(t, tb, raceNote, words, labBuildTimeout)
 	note, err := tb.text(raceNote)
-	if err != nil || !contains(note, words) {
-		t.Fatalf("want %q in the note about data races (%v):\n%s", words, err, note)
-	}
+	must.Succeed(t, err)
 	return note
 }
 
@@ -72,11 +70,14 @@ func findARaceBesideAFailure(t *testing.T, tb *tab) {
 	tb.clickText("lab-test button", "← All tests")
 	waitText(t, tb, raceNote+" h2", "Your code also has a data race", loadTimeout)
 	wantRaceNote(t, tb, "Data race on rf.currentTerm")
+	waitTrue(t, tb, "the note's paragraphs to be folded", loadTimeout,
+		`![...document.querySelectorAll("`+raceNote+` p")].some((p) => p.checkVisibility())`)
 	wantReadable(t, tb, "a data race beside a failure")
 
 	tb.writeRaft("", "", "")
 	tb.labPress(test, "Run again with seed")
 	waitText(t, tb, test+" .verdict", "one pass does not show a fix", labBuildTimeout)
+	wantRaceNote(t, tb, "before your last change")
 }
 
 func TestPageFindsDataRaces(t *testing.T) {

@@ -202,15 +202,40 @@ test("checking a gap does not start the check", async () => {
   assert.deepEqual(extraRuns, []);
 });
 
-test("at most three races are shown, one per variable, and they outlast an edit but not a build", async () => {
+test("at most three races are shown, one per variable", async () => {
   const found: Record<string, string[]> = { First2A: ["a", "b"], Third2A: ["b", "c", "d"] };
   const { model, runPart } = setUp(({ races, test }) => (races ? { races: found[test!]!.map(raceOn) } : {}));
   await runPart();
   assert.deepEqual(model.races.summary.races, ["a", "b", "c"].map(raceOn));
-  model.files.write("raft.go", `${plain}\n`);
-  assert.ok(model.races.summary.outdated);
-  await model.builds.build();
-  assert.deepEqual(model.races.summary.races, []);
+});
+
+test("a race stays, as out of date, until its part has been checked again", async () => {
+  let found = ["a"];
+  const { model, aside, runPart } = setUp(({ races }) => (races ? { races: found.map(raceOn) } : {}));
+  const note = () => [model.races.summary.races.map(({ variable }) => variable).join(), model.races.summary.outdated];
+  const editAndRun = async (part: string) => {
+    model.files.write("raft.go", `${model.files.list[0]!.text}\n`);
+    model.runs.choose(part);
+    await runPart();
+  };
+  await runPart();
+  found = [];
+  await editAndRun("B");
+  await model.runs.run(model.runs.find("First")!);
+  await settle();
+  assert.deepEqual(note(), ["a", true]);
+
+  aside.compiles = false;
+  await editAndRun("A");
+  assert.deepEqual(note(), ["a", true]);
+
+  [aside.compiles, found] = [true, ["b"]];
+  await editAndRun("A");
+  assert.deepEqual(note(), ["b", false]);
+
+  found = [];
+  await editAndRun("A");
+  assert.deepEqual(note(), ["", false]);
 });
 
 test("an edit or a run cancels the check", async () => {

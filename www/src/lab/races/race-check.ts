@@ -33,6 +33,8 @@ export interface RaceSummary {
   races: Race[];
   /** True if the files have changed since the races were found. */
   outdated: boolean;
+  /** The part in which the first race was found. */
+  part: string;
   /** True if a test fails too. A race need not be the cause. */
   besideFailure: boolean;
   /** True while a part that has passed is being checked. After a failure, only a race is worth mentioning. */
@@ -87,8 +89,8 @@ export class RaceCheck {
       if (this.#running && this.#running.text !== files.active.text) this.#cancel();
       this.#due = this.#due.filter(isCurrent);
     });
-    // A note stays while the student edits, because it says where. It goes when the new code runs.
-    builds.built.on(() => this.#keep(isCurrent));
+    // A race stays until the new code has been checked, because its silent removal would look like a fix.
+    builds.built.on(() => this.#keep((check) => isCurrent(check) || Boolean(check.races?.length)));
     files.replaced.on(() => this.#keep(() => false));
   }
 
@@ -101,17 +103,22 @@ export class RaceCheck {
     const summary: RaceSummary = {
       races: [],
       outdated: false,
+      part: "",
       besideFailure: all.some(hasFailed),
       looking: this.running && this.#due.some(({ test }) => !this.#partOf(test).some(hasFailed)),
       checked: [],
       unchecked: new Map(),
     };
-    for (const check of this.#checked.filter(({ test }) => all.includes(test))) {
+    const checked = this.#checked.filter(({ test }) => all.includes(test)),
+      current = checked.filter(isCurrent);
+    // Races in the current code are not mixed with old ones, whose lines may have moved.
+    for (const check of current.some(({ races }) => races.length > 0) ? current : checked) {
       const { test, seed, races, unchecked } = check;
       for (const race of races) {
         const isNew = summary.races.every(({ variable }) => variable !== race.variable);
         if (isNew && summary.races.length < maxShown) summary.races.push(race);
       }
+      if (races.length > 0) summary.part ||= test.test.part;
       if (!isCurrent(check)) summary.outdated ||= races.length > 0;
       else if (seed !== sampleSeed || !chosen.includes(test) || this.#partOf(test).some(hasFailed)) continue;
       else if (!unchecked) summary.checked.push(test.test.name);
@@ -192,6 +199,7 @@ export class RaceCheck {
         const run = await this.builds.onProgram(program, (extra) => extra.findRaces(test.test.id, seed, signal));
         signal.throwIfAborted();
         this.#finish(check, run);
+        this.#dropOldRaces(test);
         this.changed.emit();
       }
     } catch (error) {
@@ -204,6 +212,13 @@ export class RaceCheck {
   #finish(check: Check, run: RaceRun): void {
     this.#due = this.#due.filter((other) => other !== check);
     this.#checked.push({ ...check, ...run });
+  }
+
+  /** Forgets what a test's part had in earlier code, once the part's last new check has run. */
+  #dropOldRaces(checked: TestRuns): void {
+    const part = this.#partOf(checked);
+    if (this.#due.some(({ test }) => part.includes(test))) return;
+    this.#checked = this.#checked.filter((check) => isCurrent(check) || !part.includes(check.test));
   }
 
   /** Returns the program with the detector. An error's message completes "not checked, because". */
@@ -224,7 +239,7 @@ export class RaceCheck {
     this.changed.emit();
   }
 
-  #keep(matches: (check: Check) => boolean): void {
+  #keep(matches: (check: Check & Partial<RaceRun>) => boolean): void {
     this.#checked = this.#checked.filter(matches);
     this.#due = this.#due.filter(matches);
     this.changed.emit();
