@@ -39,11 +39,14 @@ func TestLabHelpsWithAnUnfinishedRaft(t *testing.T) {
 		files[name] = strings.Replace(text, "package textbook", "package raft", 1)
 	}
 	files["apply.go"] = unwritten
+	files["test_test.go"] = "package raft\n" // the notice says that it is left out
 	delete(files, "snapshot.go")
 	folder := filepath.Join(t.TempDir(), "myraft")
 	must.Succeed(t, toolchain.WriteFiles(folder, files))
 	tb.dropPath(folder)
 	waitText(t, tb, ".notice-line", "This is myraft.", loadTimeout)
+	tb.labPress(".notice-line", "Dismiss")
+	waitTrue(t, tb, "the notice to go", loadTimeout, `document.querySelector(".notice-line").hidden`)
 
 	const test, panel = "BasicAgree2B", "#test-BasicAgree2B"
 	must.Succeed(t, tb.evalWithin(labBuildTimeout, `lab.run("`+test+`", 3000002).then(() => 0)`, nil))

@@ -72,7 +72,8 @@ export class Importer {
         for (const file of found) files.write(file.name, file.text);
         files.choose(found[0]!.name);
         const words = [`Imported ${namesOf(found)}.`, ...(backup === "kept" ? [previousWork] : []), ...notes];
-        this.workspace.say(words.join(" "), notes.length === 0);
+        if (notes.length > 0) this.workspace.sayUntilDismissed(words.join(" "));
+        else this.workspace.say(words.join(" "), true);
         this.#isWholeRaft = duplicates; // do not offer the replacement again
       };
       if (whole || alone) {

@@ -259,9 +259,15 @@ export class Workspace {
     return files.services.filter((folder) => has(files.list, folder) && !has(given, folder));
   }
 
+  /** Shows a notice that the student needs time to read. Empty words remove the notice. */
+  sayUntilDismissed(words: string): void {
+    const dismiss = button("Dismiss", () => this.say(""));
+    this.say(words, false, " ", dismiss);
+  }
+
   /** Shows a notice, and offers to remove the kept services, which may not fit the new Raft. */
   #sayKept(words: string, folders: readonly string[]): void {
-    if (folders.length === 0) return this.say(words);
+    if (folders.length === 0) return this.sayUntilDismissed(words);
     const list = new Intl.ListFormat("en").format(folders.map((folder) => `${folder}/`));
     const others = () => this.editor.edited.filter(({ name }) => !folders.includes(this.model.files.folderOf(name)));
     const remove = () => void this.#replace(others, `with ${list}`, `The files in ${list} were removed.`);
