@@ -49,8 +49,21 @@ func TestLabOnSmallScreens(t *testing.T) {
 	tb.view(683, 768, "light")
 	tb.eval(`lab.files().forEach(({ name, text }) => lab.write(name, text.replace(":= typed", ":= true")))`, nil)
 	tb.labPress(".start", "Check gap 1")
-	waitTrue(t, tb, "the verdict beside the button", labBuildTimeout, `(() => {
+	const showsVerdict = `(() => {
 		const summary = document.querySelector(".start .summary"), { width, bottom } = summary.getBoundingClientRect();
 		return summary.textContent.includes("cases fail") && width > 100 && bottom < innerHeight;
-	})()`)
+	})()`
+	waitTrue(t, tb, "the verdict beside the button", labBuildTimeout, showsVerdict)
+
+	// In a lower window, the verdict is below the edge until a run starts.
+	tb.view(683, 450, "light")
+	tb.eval(editorRoot+`.querySelector(".cm-content").focus({ preventScroll: true }), scrollTo(0, 0)`, nil)
+	waitTrue(t, tb, "the verdict out of view", spreadTimeout, "!"+showsVerdict)
+	tb.shortcut(ctrl, "Enter", "Enter", 13)
+	waitTrue(t, tb, "the verdict after Ctrl-Enter", labBuildTimeout, showsVerdict)
+
+	tb.labEnter("Runs of each test for Many seeds", 1000)
+	tb.eval(`document.querySelector(".many .actions button").click()`, nil)
+	tb.clickText(".start button", "Stop")
+	waitTrue(t, tb, "the focus to move from Stop to Run", labBuildTimeout, `document.activeElement.matches(".start .run")`)
 }

@@ -133,6 +133,8 @@ export class TestRunner extends HTMLElement {
       if (runs.selected?.state === "running") draw();
     }, clockInterval);
     runs.changed.on(draw);
+    // In a narrow window, Stop and the verdict are below the editor.
+    runs.started.on(() => this.querySelector(".start")!.scrollIntoView({ block: "nearest" }));
     for (const event of [noted, "storage"]) addEventListener(event, draw); // the teacher may have disclosed more
     model.gaps.changed.on(draw);
     onShortcut((event) => {
@@ -224,6 +226,7 @@ export class TestRunner extends HTMLElement {
     this.#repeatTest.hidden = !runs.selected;
     say(this.#runAll, complete ? `All ${complete.length}` : "");
     this.#runAll.hidden = part === "" || !idle || !complete || isFolded;
+    if (idle && document.activeElement === this.#stop) this.#run.focus({ preventScroll: true });
     this.#stop.hidden = idle;
     let text = isFolded ? "" : this.#summaryText(); // the tests of earlier gaps say nothing about this one
     const { wrong } = this.#model.gaps;
