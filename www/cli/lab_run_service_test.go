@@ -81,6 +81,13 @@ func TestBasic3A(t *testing.T) {
 	}
 }
 
+func TestCleanup(t *testing.T) {
+	kvs, ck := start()
+	defer kvs[0].Kill()
+	ck.leader = len(kvs)
+	ck.Get("none")
+}
+
 func TestResult(t *testing.T) {
 	kvs, ck := start()
 	defer kvs[0].Kill()
@@ -106,6 +113,10 @@ func TestReportOfACheckoutsServiceHasWhatTheLabKnows(t *testing.T) {
 	out = runService(t, root, "kvraft", "-run", "Result")
 	wantInOrder(t, out, "the course's tester: panic")
 	wantNone(t, out, " panicked\n", "Code:")
+
+	out = runUntil(t, "Again:", root, "kvraft", "-run", "Cleanup")
+	wantInOrder(t, out, "C0  client.go:", "Code: client.go:")
+	wantNone(t, out, "S0  client.go:")
 }
 
 // emptied returns the lab's services, with the body of one method replaced.

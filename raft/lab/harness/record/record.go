@@ -261,14 +261,27 @@ func Panicked() {
 				stack, line = g.last, g.last.Line
 			}
 			r.Panic, r.PanicLine = &Line{Stack: stack, Step: g.step}, line
-			for _, e := range g.step.Executions() {
-				if e.File == r.Panic.File && e.Site.Line == r.Panic.Line {
-					r.Panic.ID = e.ID
-				}
+			if e := r.lastExecutionOf(r.Panic.Site, g); e != nil {
+				r.Panic.ID, r.Panic.Step = e.ID, e.Step
 			}
-			g.step.addToServer()
+			r.Panic.Step.addToServer()
 		}
 	})
+}
+
+// lastExecutionOf returns the execution of a site at which g has panicked, or nil. It is in an earlier step if a test's
+// deferred cleanup has since called a server's Kill.
+func (r *Recording) lastExecutionOf(site *Site, g *goroutine) (last *Execution) {
+	for e := range Executions(r.seq) {
+		if e.File != site.File || e.Site.Line != site.Line {
+			continue
+		}
+		if e.Step == g.step {
+			return e
+		}
+		last = cmp.Or(last, e)
+	}
+	return last
 }
 
 // addToServer adds a step to its server's Steps.
