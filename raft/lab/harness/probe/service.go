@@ -8,6 +8,7 @@ import (
 	"unsafe"
 
 	"tabraft/raft/lab/harness/kvsuite/causes"
+	"tabraft/raft/lab/harness/record"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/linearizability"
@@ -108,6 +109,7 @@ func Operation(clerk any, method string, args ...any) (returned func(results ...
 		s.moves.NameClerk(int64(c.id), fmt.Sprint("client ", c.id))
 	}
 	c.label()
+	record.WorksOn(clerk) // its method began before the goroutine had that label
 	s.clients[key], s.clients[goroutineLabels()], op.Client = c, c, c.id
 	c.op = s.history.Call(op)
 	s.calls.SetOperation(int64(c.id), c.op)

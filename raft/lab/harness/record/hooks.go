@@ -179,7 +179,10 @@ func (f *File) Enter(site int, server any, params ...any) {
 }
 
 // Made is called when a function has allocated a Raft or a service.
-func (f *File) Made(server any) {
+func (f *File) Made(server any) { WorksOn(server) }
+
+// WorksOn notes that the calling goroutine's innermost function works on a Raft, a service or a Clerk.
+func WorksOn(server any) {
 	hook(func(r *Recording, g *goroutine) {
 		if len(g.frames) > 0 {
 			r.workOn(g, server)
