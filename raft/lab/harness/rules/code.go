@@ -61,8 +61,12 @@ var (
 )
 
 // IsStudentCode reports whether a function belongs neither to Go nor to the lab.
+//
+// It must not allocate. How often a run calls it depends on the addresses of functions, so any change to the lab would
+// move the garbage collections, which reorder goroutines.
 func IsStudentCode(function string) bool {
-	inLab := func(pkg string) bool { return strings.HasPrefix(function, "tabraft/raft/lab/"+pkg) }
+	rest, isBelowLab := strings.CutPrefix(function, "tabraft/raft/lab/")
+	inLab := func(pkg string) bool { return isBelowLab && strings.HasPrefix(rest, pkg) }
 	if slices.ContainsFunc(labPackages, inLab) || function == "main.main" ||
 		strings.HasPrefix(function, "tabraft/raft/linearizability.") {
 		return false

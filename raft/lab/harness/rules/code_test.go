@@ -11,3 +11,11 @@ func TestOnlyTheLocksOfSyscallThatWebAssemblyHasDrawDelays(t *testing.T) {
 		}
 	}
 }
+
+func TestIsStudentCodeDoesNotAllocate(t *testing.T) {
+	for _, function := range []string{"myraft.(*Raft).ticker", "tabraft/raft/lab/harness/kvsuite/causes.leaves"} {
+		if n := testing.AllocsPerRun(100, func() { IsStudentCode(function) }); n > 0 {
+			t.Errorf("%s takes %v allocations", function, n)
+		}
+	}
+}
