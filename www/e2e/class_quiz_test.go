@@ -164,3 +164,29 @@ func TestReleasedStudentPageLowersNoMark(t *testing.T) {
 	first.eval(`classroom.rename("Anna")`, nil) // the message with this name also has the emptier paper
 	waitMarks(t, teacher, "Anna 8 of 8")
 }
+
+func TestSlipsOfTheFingerCostNoAnswers(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	desk := startBrowser(t, browserOptions{})
+	teacher, link := desk.openClass(startServer(t).url)
+	ann := enterName(desk.openAs(strings.Replace(link, "/learn/", "/lab/exam/", 1)), "Ann")
+	waitRows(t, teacher, "Ann")
+	pressInClass(t, teacher, "Start a 10-minute quiz")
+	ann.answerQuiz(7, 7)
+
+	// The taps are too slow for a double click.
+	for range 2 {
+		ann.eval(`document.querySelector(".actions button").click()`, nil)
+	}
+	ann.answerQuiz(8, 8)
+	waitMarks(t, teacher, "Ann 2 of 8 so far")
+
+	ann.front()
+	ann.clickText("class-status > button", "Ann")
+	ann.clickText("class-status button", "Leave the class")
+	shown := waitText(t, ann, ".side", "You have left the class", loadTimeout)
+	if contains(shown, "time is up") || !contains(shown, "Discard this paper") {
+		t.Errorf("the page says %q", shown)
+	}
+}

@@ -18,6 +18,7 @@ import {
   choose,
   chooseForSeat,
   handIn,
+  hasLeftClass,
   isOpen,
   isOver,
   isSamePaper,
@@ -89,7 +90,7 @@ class Exam {
     this.#status.announceSoon();
   }
 
-  /** The second half of a double click on Next would hit what has taken its place: a choice, or Hand in. */
+  /** The second half of a double click on Next could hit a choice of the next question. */
   #ignoreRepeat(event: MouseEvent): void {
     const isNext = (event.target as Element).closest("[data-next]") !== null;
     if (event.detail > 1 && this.#hasJustMoved && !isNext) event.stopPropagation();
@@ -150,7 +151,7 @@ class Exam {
   }
 
   get #phase(): string {
-    return [isOpen(this.exam), isOver(this.exam), this.#isInQuiz].join();
+    return [isOpen(this.exam), isOver(this.exam), hasLeftClass(this.exam), this.#isInQuiz].join();
   }
 
   /** Redraws the panel, which removes the control that has the focus, and moves the focus to the result. */
@@ -229,7 +230,7 @@ class Exam {
       done = !isOpen(this.exam),
       last = this.#index === given.length - 1;
     const next = button("Next", () => this.#go(this.#index + 1), {
-      class: given[this.#index] === null && !done ? "" : "primary",
+      class: last || (given[this.#index] === null && !done) ? "" : "primary",
       "data-next": true,
     });
     const open = given.filter((one) => one === null).length;
@@ -237,11 +238,17 @@ class Exam {
       const label = test === "" ? "Show all solutions" : "Hand in";
       const finish = button(label, () => this.#handIn(), { class: open === 0 ? "primary" : "" });
       finish.disabled = test !== "" && open === given.length;
+      next.disabled = last; // it keeps its place, or one tap too many would hand the paper in
       return [
-        ...(last ? [] : [next]),
+        next,
         ...(last || open === 0 ? [finish] : []),
         ...(open > 0 && last ? [h("span", { class: "soft" }, `${open} unanswered`)] : []),
       ];
+    }
+    if (hasLeftClass(this.exam)) {
+      const text = "You have left the class. Join it again to go on with this quiz, or to see its solutions.";
+      const discard = button("Discard this paper", () => void this.#loadNewExam());
+      return [h("p", { class: "handed-in", tabindex: -1 }, text), discard];
     }
     const again = button("New questions", () => void this.#loadNewExam(), { class: last ? "primary" : "" });
     if (!isOver(this.exam)) {

@@ -197,6 +197,11 @@ export function isOver({ test, done }: Pick<ExamState, "test" | "done">): boolea
   return quiz !== undefined && (String(quiz.at) !== test || hasEnded(quiz, classTime()));
 }
 
+/** Reports whether a paper belongs to the quiz of a class that this browser has left. */
+export function hasLeftClass({ test }: ExamState): boolean {
+  return test !== "" && classTest() === undefined;
+}
+
 /** Submits the answers of a quiz that is over. From this the teacher learns that none of them is still on its way. */
 export function collectExam(): void {
   const result = readResult(progress().exam);

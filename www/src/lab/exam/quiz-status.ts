@@ -2,7 +2,7 @@
 
 import { h, say } from "../../ui/dom";
 import { count } from "../../ui/labels";
-import { countedInstead, hasUnsentAnswers, isOver, timeFor, type ExamState } from "./paper";
+import { countedInstead, hasLeftClass, hasUnsentAnswers, isOver, timeFor, type ExamState } from "./paper";
 import { countAnswers, isHandedIn, markOf } from "./result";
 
 /** How long the teacher's confirmation may take before the student is warned, in milliseconds. */
@@ -21,7 +21,7 @@ export class QuizStatus {
 
   draw(paper: ExamState): void {
     say(this.#clock, clockText(paper));
-    this.#announceTime(timeFor(paper));
+    this.#announceTime(hasLeftClass(paper) ? Infinity : timeFor(paper));
     say(this.#elsewhere, elsewhereText(paper));
     const now = performance.now();
     this.#unsentSince = hasUnsentAnswers() ? Math.min(this.#unsentSince, now) : Infinity;
@@ -44,7 +44,7 @@ export class QuizStatus {
 }
 
 function clockText(paper: ExamState): string {
-  if (paper.test === "") return "";
+  if (paper.test === "" || hasLeftClass(paper)) return "";
   if (isOver(paper)) return "Quiz: ended";
   const seconds = Math.ceil(timeFor(paper) / 1000);
   if (seconds === 0) return "Quiz: the time is up";
