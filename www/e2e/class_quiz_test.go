@@ -177,7 +177,7 @@ func TestSlipsOfTheFingerCostNoAnswers(t *testing.T) {
 
 	// The taps are too slow for a double click.
 	for range 2 {
-		ann.eval(`document.querySelector(".actions button").click()`, nil)
+		ann.eval(`document.querySelector(".panel .actions button").click()`, nil)
 	}
 	ann.answerQuiz(8, 8)
 	waitMarks(t, teacher, "Ann 2 of 8 so far")
