@@ -156,6 +156,28 @@ func TestLabAfterItsDatabaseWasDeleted(t *testing.T) {
 	waitText(t, tb, loss, "There was no room for a second copy", loadTimeout)
 }
 
+// A page that thaws can get the result of a read whose transaction the browser has aborted since.
+func TestAbortedTransactionLeavesTheSpareCopy(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startBrowser(t, browserOptions{}).openLab(startServer(t).url)
+	tb.writeWord("three weeks")
+	tb.eval(`((get) => {
+		IDBObjectStore.prototype.get = function (key) {
+			const request = get.call(this, key), abort = () => this.transaction.abort();
+			if (key === "now") queueMicrotask(() => request.addEventListener("success", abort));
+			return request;
+		};
+		lab.write("stale.go", "package raft");
+	})(IDBObjectStore.prototype.get)`, nil)
+	waitText(t, tb, "body", "cannot store your work", loadTimeout)
+	var spare string
+	tb.eval(`localStorage["tabraft.spare-copy"]`, &spare)
+	if !contains(spare, "three weeks") || contains(spare, "stale.go") {
+		t.Errorf("the spare copy is %.200s", spare)
+	}
+}
+
 // Safari's Lockdown Mode has neither WebAssembly nor IndexedDB.
 func TestLabWithoutStorageDoesNotClaimToSave(t *testing.T) {
 	tier.Browser(t)

@@ -117,7 +117,8 @@ export class WorkStore implements SharedStore {
         const { work = stored, versions = [] } = change(stored) ?? {};
         if (!work) return;
         // The transaction orders the tabs' copies. After it, a closing page could leave one with deleted files.
-        writeSpareCopy(work);
+        // A further request shows that it is still alive: a page that was frozen may have read `found` long ago.
+        store.count("now").onsuccess = () => writeSpareCopy(work);
         if (versions.length > 0) putVersions(store, versions);
         if (work !== found) store.put(work, "now");
       };
