@@ -156,8 +156,9 @@ func (f *Facts) joiningProblem() (Problem, string) {
 			"this room. Make a room of your own" + f.howToCreateRoom()
 	case n.present == 0 && n.sameBrowser == 0:
 		return Alone, "No server of this room is online with this link. This server joins automatically when one " +
-			"appears. If the room has a new link, ask for it. Safari also deletes rooms that were not " +
-			"visited for seven days. If no server can come back, make a new room" + f.howToCreateRoom()
+			"appears. If the room has a new link, ask for it. A browser can also delete its rooms: when the disk " +
+			"runs low, when site data is cleared, or in Safari after seven days without a visit. " +
+			"If no server can come back, make a new room" + f.howToCreateRoom()
 	case f.onlyNewcomers():
 		return Alone, "The other servers here are also waiting to join, and no member of the cluster is online. " +
 			"Open the room in a browser that has one. If there is none, make a new room" + f.howToCreateRoom()
