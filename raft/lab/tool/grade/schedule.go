@@ -44,10 +44,8 @@ func (p *Points) slowRun(t *Test) time.Duration {
 	switch {
 	case p.Service == course.Shards, p.Service == course.ShardKV:
 		return 22 * time.Second
-	case p.Service == course.KVRaft, p.Service == course.KVRaft1:
-		return 8 * time.Second
 	case p.Service != "":
-		return 2 * time.Second
+		return 8 * time.Second
 	case strings.Contains(t.ID, "Churn"), strings.Contains(t.ID, "Figure8Unreliable"):
 		return 20 * time.Second
 	case unknown != nil, t.part >= 'C':
