@@ -165,11 +165,21 @@ func TestAbortedTransactionLeavesTheSpareCopy(t *testing.T) {
 	tb.eval(`((get) => {
 		IDBObjectStore.prototype.get = function (key) {
 			const request = get.call(this, key), abort = () => this.transaction.abort();
-			if (key === "now") queueMicrotask(() => request.addEventListener("success", abort));
+			const isSave = key === "now" && this.transaction.mode === "readwrite";
+			if (isSave && aborts-- > 0) queueMicrotask(() => request.addEventListener("success", abort));
 			return request;
 		};
-		lab.write("stale.go", "package raft");
+		[window.aborts, window.hasWarned] = [1, false];
+		new MutationObserver(() => (hasWarned ||= document.body.textContent.includes("cannot store your work")))
+			.observe(document.body, { subtree: true, childList: true });
 	})(IDBObjectStore.prototype.get)`, nil)
+	tb.writeWord("three weeks and a day")
+	var hasWarned bool
+	if tb.eval("hasWarned", &hasWarned); hasWarned {
+		t.Error("one aborted transaction counts as a failure of the storage")
+	}
+
+	tb.eval(`(aborts = Infinity), lab.write("stale.go", "package raft")`, nil)
 	waitText(t, tb, "body", "cannot store your work", loadTimeout)
 	var spare string
 	tb.eval(`localStorage["tabraft.spare-copy"]`, &spare)

@@ -458,8 +458,9 @@ export class Workspace {
       this.#uneditedText = undefined; // not before the first edit, because Firefox asks the student
       navigator.storage?.persist?.().catch(() => {}); // persist() is unavailable over plain HTTP
     }
+    const save = () => this.#sync.run(always || state !== this.#storedState);
     try {
-      const saved = await this.#sync.run(always || state !== this.#storedState);
+      const saved = await save().catch(save); // a browser may abort the transaction of a page that it has frozen
       if (this.#channel) stash(null); // unless the page is unloading, the stash is obsolete now
       if (!saved) return;
       this.#storedState = state;
