@@ -52,6 +52,9 @@ func TestWebKitTour(t *testing.T) {
 	c.transport = byBroadcast
 	c.openTab = func() *webkitTab {
 		first.navigate(s.url)
+		// Below this note, the ring has no room for the top server's third command.
+		waitText(t, first, "safari-note", "Dismiss", loadTimeout)
+		first.click("safari-note button")
 		return first
 	}
 	takeTour(t, &c)
