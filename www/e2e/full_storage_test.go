@@ -175,7 +175,8 @@ func TestAbortedTransactionLeavesTheSpareCopy(t *testing.T) {
 	})(IDBObjectStore.prototype.get)`, nil)
 	tb.writeWord("three weeks and a day")
 	var hasWarned bool
-	if tb.eval("hasWarned", &hasWarned); hasWarned {
+	tb.eval("hasWarned", &hasWarned)
+	if hasWarned {
 		t.Error("one aborted transaction counts as a failure of the storage")
 	}
 
