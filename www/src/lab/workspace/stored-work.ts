@@ -22,6 +22,8 @@ export interface Work {
 /** The stored work, and the id of the page that stored it. */
 export interface Stored extends Work {
   page: number;
+  /** The id of the first save into the empty store. Older versions did not store it. */
+  firstSave?: number;
   /** The ids of the latest saves, by which a page finds out whether a save before its reload has completed. */
   saves?: number[];
   /** The latest conflict between two tabs. */

@@ -68,8 +68,11 @@ class Tab {
   }
 }
 
-/** Plays random steps in three tabs. Each tab has files of its own, unless `shared` is true. */
-async function play(seed: number, shared: boolean) {
+/**
+ * Plays random steps in three tabs. Each tab has files of its own, unless `shared` is true. At the step `clearAt`, the
+ * site's data is cleared, and a new tab replaces one of the three.
+ */
+async function play(seed: number, shared: boolean, clearAt?: number) {
   const random = (n: number) => (seed = (seed * 48271) % 0x7fffffff) % n;
   const store = new Store(),
     tabs = [new Tab(store), new Tab(store), new Tab(store)];
@@ -77,6 +80,13 @@ async function play(seed: number, shared: boolean) {
     deleted = new Set<string>();
   const discard = (text = "") => text.match(/edit \d+;/g)?.forEach((edit) => written.delete(edit) && deleted.add(edit));
   for (let step = 0; step < 120; step++) {
+    if (step === clearAt) {
+      while (store.steps.length > 0) await store.step();
+      store.work = undefined;
+      store.versions = [];
+      tabs[0] = new Tab(store);
+      for (const edit of written) if (!tabs.some(({ files }) => files.text.includes(edit))) written.delete(edit);
+    }
     const i = random(3),
       { files, sync } = tabs[i]!;
     const own = files.list.filter(({ name }) => shared || name.startsWith(String(i)));
@@ -112,12 +122,13 @@ async function play(seed: number, shared: boolean) {
   for (const edit of deleted) assert.ok(!text.includes(edit), `${edit} has come back`);
 }
 
-for (const [claim, shared] of [
+for (const [claim, shared, clearAt] of [
   ["tabs that change different files end with all changes, and without a conflict", false],
   ["tabs that change the same files keep every edit, in a file or in a version", true],
+  ["after the site's data is cleared, every edit that an open tab still has is kept", true, 80],
 ] as const)
   test(claim, async () => {
-    for (let seed = 1; seed <= 200; seed++) await assert.doesNotReject(play(seed, shared), `seed ${seed}`);
+    for (let seed = 1; seed <= 200; seed++) await assert.doesNotReject(play(seed, shared, clearAt), `seed ${seed}`);
   });
 
 test("the work that an older page left at a reload is merged", async () => {

@@ -2,7 +2,8 @@
 //
 // Each page remembers its base: the files as they were stored when it last looked. A file that only one side has
 // changed since then takes that side's text. If both have changed it, this page's text stays in the file, and the other
-// tab's work is kept as a version.
+// tab's work is kept as a version. Work that was stored after the site's data was cleared does not descend from the
+// base, so then every difference counts as a change on both sides.
 
 import type { SourceFile } from "../editor/source";
 import { writeArchive } from "./work";
@@ -50,10 +51,11 @@ export class Sync {
     readonly page: Page,
   ) {}
 
-  /** Declares files as unchanged, so that they never overwrite another tab's work. */
-  setBase(files: readonly SourceFile[]): void {
+  /** Declares files as unchanged, so that they never overwrite another tab's work. `from` is their source. */
+  setBase(files: readonly SourceFile[], from?: Stored): void {
     const base = files.map(({ name, text }) => ({ name, text }));
     this.known = { page: this.known.page, text: writeArchive(base), base };
+    if (from) this.known.firstSave = from.firstSave ?? 0;
   }
 
   /**
@@ -69,7 +71,7 @@ export class Sync {
       const { files, conflicts } = stored ? merge(this.#base(stored, mine), mine, stored.files) : merge([], mine, []);
       const text = writeArchive(files);
       if (stored) {
-        this.setBase(stored.files);
+        this.setBase(stored.files, stored);
         if (text !== writeArchive(mine)) this.page.show(files, stored);
         if (text === this.known.text && !always && conflicts.length === 0) return undefined;
       } else if (files.length === 0) return undefined;
@@ -77,7 +79,8 @@ export class Sync {
       const saves = [...(stored?.saves ?? []).slice(1 - maxSaves), id];
       const isEdit = !stored || text !== this.known.text;
       const editedAt = isEdit ? Date.now() : stored.editedAt;
-      saved = { ...this.page.work(), page: this.known.page, saves, ...(conflict && { conflict }) };
+      const firstSave = stored ? (stored.firstSave ?? 0) : id;
+      saved = { ...this.page.work(), page: this.known.page, firstSave, saves, ...(conflict && { conflict }) };
       if (editedAt !== undefined) saved.editedAt = editedAt;
       if (conflicts.length === 0) {
         const sitting = stored && isEdit ? this.page.endedSitting(stored) : undefined;
@@ -87,18 +90,20 @@ export class Sync {
       }
       versions.push({ at: Date.now(), why: "from another tab", archive: this.known.text, conflict: id });
       // If this transaction fails, the next one must find the conflict again.
-      this.setBase(stored!.files.filter(({ name }) => !conflicts.includes(name)));
+      const agreed = stored!.files.filter(({ name }) => !conflicts.includes(name));
+      this.setBase(agreed, stored);
       this.known.pending = { id, files };
       return { work: saved, versions };
     });
-    if (this.known.pending?.id === id) this.setBase(this.known.pending.files);
+    if (this.known.pending?.id === id) this.setBase(this.known.pending.files, saved);
     if (versions.length > 0) this.page.versionsAdded();
     return saved;
   }
 
   #base(stored: Stored, mine: readonly SourceFile[]): readonly SourceFile[] {
-    const { page, text, base, pending } = this.known;
+    const { page, text, base, firstSave, pending } = this.known;
     if (pending && stored.saves?.includes(pending.id)) return pending.files;
+    if (firstSave !== undefined && stored.firstSave && stored.firstSave !== firstSave) return [];
     if (base) return base;
     if (stored.page === page || text === writeArchive(stored.files)) return stored.files;
     return text === writeArchive(mine) ? mine : [];

@@ -61,6 +61,8 @@ export interface Known {
   page: number;
   text: string;
   base?: readonly SourceFile[];
+  /** Stored.firstSave of the work from which the base comes, or 0 if that has none. It is unset for starter files. */
+  firstSave?: number;
   /** A save whose outcome is not known yet. */
   pending?: { id: number; files: readonly SourceFile[] };
 }

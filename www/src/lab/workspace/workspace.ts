@@ -151,7 +151,7 @@ export class Workspace {
       this.#conflict = stored?.conflict?.id;
       if (stored && !left) {
         this.#show(stored);
-        this.#sync.setBase(stored.files);
+        this.#sync.setBase(stored.files, stored);
       }
       if (left) await this.#persist();
       await this.#loadVersions();
