@@ -89,7 +89,7 @@ var claims = []claim{
 	{"This page connects the tabs of one browser only, and no other tab of this browser is in this room. " +
 		"Make a room .*? address.",
 		func(f *Facts) bool { return f.isNew() && f.signals(mesh.SignalingNone) && !f.any(near) }},
-	{"No server of this room is online with this link. .*? address.",
+	{"No server of this room is online with this link. .*? disk runs low, when site data is cleared, .*? address.",
 		func(f *Facts) bool { return f.isNew() && f.signals(mesh.SignalingConnected) && !f.any(present) }},
 	{"This browser has other servers of this room, but their tabs are closed or paused. Reload .*? here.",
 		func(f *Facts) bool { return f.isNew() && len(f.Run.StoredHere) > 0 && !f.any(connected) }},
