@@ -80,7 +80,7 @@ func (n inline) apply(entries []raft.Entry) {
 			n.end(errNotConcurrent)
 			return
 		}
-		if n.proposals.Waits() || n.forwarded.Waits() {
+		if n.proposals.Waits() || n.forwarded.Waits() { // otherwise the copy would be wasted
 			n.answer(e, slices.Clone(result), true) // the client gets it after later calls of Apply
 		}
 	}

@@ -82,8 +82,9 @@ var queries = map[string]call{
 	}},
 	// entries(): Promise<Record<string, string>>
 	//
-	// Resolves to this server's copy of the key-value store. It includes this page's acknowledged writes, but unlike
-	// get() it may be stale. It does not wait until the room has admitted the page, so a new page may find no keys.
+	// Resolves to this server's copy of the key-value store. Unlike get() it may be stale. It includes this page's
+	// acknowledged writes, except one that took 5 s or more. It does not wait until the room has admitted the page, so
+	// a new page may find no keys.
 	"entries": {do: func(s *tab.Server, _ arguments) (any, error) {
 		return s.Map().Entries(), nil
 	}},

@@ -531,8 +531,9 @@ export interface Tabraft {
   /** Resolves to the log entries from..to inclusive, at most 10,000. Entries before state().firstIndex have been
    * compacted. */
   log(from: number, to: number): Promise<LogEntry[]>;
-  /** Resolves to this server's copy of the key-value store. It includes this page's acknowledged writes, but unlike
-   * get() it may be stale. It does not wait until the room has admitted the page, so a new page may find no keys. */
+  /** Resolves to this server's copy of the key-value store. Unlike get() it may be stale. It includes this page's
+   * acknowledged writes, except one that took 5 s or more. It does not wait until the room has admitted the page, so
+   * a new page may find no keys. */
   entries(): Promise<Record<string, string>>;
   /** Calls `fn` with all entries whose keys start with `prefix`: once this server has them, and when they have
    * changed. It shows states and may merge changes, so a key that exists briefly may never appear. An updateAll()
