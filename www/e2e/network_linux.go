@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"os/exec"
 	"runtime"
@@ -214,7 +215,19 @@ func makeNetwork() (io.Closer, error) {
 			return nil, err
 		}
 	}
-	return stdin, nil
+	return stdin, waitUntilRunning(nearLink)
+}
+
+// waitUntilRunning waits for the kernel to mark a link as running, which can take a second. A browser that starts
+// sooner gathers no WebRTC candidates.
+func waitUntilRunning(name string) error {
+	for began := time.Now(); time.Since(began) < farTimeout; time.Sleep(10 * time.Millisecond) {
+		link, err := net.InterfaceByName(name)
+		if err != nil || link.Flags&net.FlagRunning != 0 {
+			return err
+		}
+	}
+	return fmt.Errorf("%s did not come up in time", name)
 }
 
 // holdFarEnd waits for a line on stdin and sets up the far end. It returns when stdin is closed.
