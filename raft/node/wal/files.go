@@ -7,6 +7,7 @@ import (
 	"io"
 	"strings"
 	"sync"
+	"time"
 
 	"tabraft/raft/node"
 )
@@ -34,6 +35,8 @@ type Files struct {
 	intact int64  // the end of the intact records at Load
 	// skipped is how many bytes of records Load leaves out: see bookmark.go.
 	skipped int64
+	// blocked is how long appends have taken since their last pause.
+	blocked time.Duration
 
 	// spareMu guards the spare file (the file without the log), and writes to the fields at and header: see prepare.go.
 	spareMu   sync.Mutex
@@ -169,14 +172,25 @@ func emptyFile(f File) error {
 	return withName(f, err)
 }
 
+// maxBlocked is how long appends may take in total before the next one pauses. In a browser each message is handled,
+// and its save synced, before the next one is delivered. If messages come faster than that, they queue without limit.
+// During a pause they are all delivered, and their saves share one record.
+const maxBlocked = 50 * time.Millisecond
+
 // Append implements Store.
 func (s *Files) Append(record []byte) error {
+	if s.blocked >= maxBlocked {
+		s.blocked = 0
+		pause()
+	}
+	began := time.Now()
 	finishRecord(record, s.header.salt[:], s.size)
 	if err := write(s.log(), record, s.size); err != nil {
 		// The failed record may still be in the page cache, and must not be read from there after a restart.
 		return errors.Join(err, withName(s.log(), s.log().Truncate(s.size)))
 	}
 	s.size += int64(len(record))
+	s.blocked += time.Since(began)
 	return nil
 }
 

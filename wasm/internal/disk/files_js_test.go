@@ -3,6 +3,10 @@ package disk
 import (
 	"syscall/js"
 	"testing"
+	"time"
+
+	"tabraft/raft/node/wal"
+	"tabraft/wasm/internal/browser"
 )
 
 // nameWithFiles is like name, for a test that needs OPFS.
@@ -46,4 +50,33 @@ func TestClosedFileIsNotTakenForAFullDisk(t *testing.T) {
 	ok(t, f.Close())
 	_, err = f.WriteAt([]byte{1}, 0)
 	want(t, err, ErrClosed)
+}
+
+// slowFile blocks the Worker in each Sync, as a slow disk does.
+type slowFile struct{ *file }
+
+func (f slowFile) Sync() error {
+	for began := time.Now(); time.Since(began) < 10*time.Millisecond; {
+	}
+	return f.file.Sync()
+}
+
+func TestStreamOfAppendsLetsTheWorkerHandleEvents(t *testing.T) {
+	d := opened(t, nameWithFiles(t))
+	a, err := d.openFile("a")
+	ok(t, err)
+	b, err := d.openFile("b")
+	ok(t, err)
+	store := wal.NewFiles(slowFile{a}, b, browser.Log{})
+	defer store.Close()
+	ok(t, store.Load(nil))
+
+	handled := false
+	js.Global().Call("setTimeout", browser.Func(func(js.Value) { handled = true }))
+	for range 20 {
+		ok(t, store.Append(make([]byte, wal.RecordHeader+1)))
+	}
+	if !handled {
+		t.Error("an event has waited for all 20 appends")
+	}
 }
