@@ -102,3 +102,20 @@ func TestNoPageOfAnEarlierGradingStays(t *testing.T) {
 		t.Error("the pages of -disclose have stayed")
 	}
 }
+
+func TestCopiesOfOtherGradebooksAreCalledOutOfDate(t *testing.T) {
+	dir := classFolder(t, map[string]string{"a.csv": worksheet, "b.csv": worksheet})
+	for _, c := range []struct{ table, want string }{{"a.csv", ""}, {"a.csv", ""}, {"b.csv", "a"}, {"", "ab"}} {
+		if c.table != "" {
+			c.table = filepath.Join(dir, c.table)
+		}
+		out := gradeAgain(t, dir, "-table", c.table)
+		_, list, _ := strings.Cut(out, "may be out of date")
+		list, _, _ = strings.Cut(list, "\n")
+		for _, name := range []string{"a", "b"} {
+			if strings.Contains(list, name+".csv") != strings.Contains(c.want, name) {
+				t.Errorf("with -table %q:\n%s", c.table, out)
+			}
+		}
+	}
+}

@@ -74,6 +74,8 @@ func (c *gradedClass) finish(all []*grade.Scorecard) error {
 			"%s has the submissions and tabraft's own solution, with the starter code in its folder base.\n",
 			c.similar)
 	}
+	// removeUploads has deleted the copy that this run writes. Another one may belong to another section, so it stays.
+	c.list("From an earlier run, so their grades may be out of date", grade.Tables(c.dir).Gradebooks())
 	filled, err := c.writeTable(all)
 	if err == nil {
 		err = c.writeFeedback(all)

@@ -125,3 +125,15 @@ func (dir Tables) Kept() (edited, earlier []string) {
 	}
 	return edited, earlier
 }
+
+// Gradebooks returns the gradebooks that runs have written into OutFolder, and that still exist.
+func (dir Tables) Gradebooks() (files []string) {
+	written := dir.written()
+	entries, _ := os.ReadDir(dir.path(OutFolder))
+	for _, e := range entries {
+		if file := dir.path(OutFolder, e.Name()); written[dir.nameOf(file)] != "" {
+			files = append(files, file)
+		}
+	}
+	return files
+}
