@@ -169,6 +169,9 @@ var commands = map[string]kv.Command{
 	// conflict it calls `fn` again, so `fn` should have no side effects.
 	//
 	// If `fn` returns undefined, the key is left unchanged.
+	//
+	// Overlapping calls conflict with each other, even in one page, and retry without a time limit. For a value that
+	// changes many times per second, use machine(), whose actions never conflict.
 
 	// updateAll(keys: string[], fn: (values: Record<string, string | null>) => Change<Record<string, string | null>>): Promise<Updated>
 	//

@@ -566,7 +566,10 @@ export interface Tabraft {
   /** Atomic read-modify-write: sets a key to what `fn` returns for its value, or deletes it for `null`. On a
    * conflict it calls `fn` again, so `fn` should have no side effects.
    *
-   * If `fn` returns undefined, the key is left unchanged. */
+   * If `fn` returns undefined, the key is left unchanged.
+   *
+   * Overlapping calls conflict with each other, even in one page, and retry without a time limit. For a value that
+   * changes many times per second, use machine(), whose actions never conflict. */
   update(key: string, fn: (value: string | null) => Change<string | null>): Promise<Result>;
   /** An optimistic transaction: like update(), for several keys. `fn` gets their values at one moment. Its result is
    * written atomically, and only if none of `keys` has changed. */
