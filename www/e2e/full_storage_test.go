@@ -138,6 +138,11 @@ func TestLabAfterItsDatabaseWasDeleted(t *testing.T) {
 	tb.writeWord("while open")
 	waitText(t, tb, loss, "the earlier versions are gone", loadTimeout)
 
+	tb.labPress(loss, "Dismiss")
+	tb.clearSiteData("local_storage,indexeddb")
+	tb.writeWord("while open, without a copy")
+	waitText(t, tb, loss, "the earlier versions are gone", loadTimeout)
+
 	tb.fileMenu("the course's empty skeleton")
 	wantWithout("while open")
 	evictWhileClosed()

@@ -13,7 +13,8 @@ export function lossNotice(outcome: keyof typeof outcomes, saveAsFile: () => voi
   const notice: HTMLElement = h(
     "p",
     { class: "notice-line loss", role: "alert", "data-state": "failed" },
-    `This browser has deleted your stored work, probably for lack of disk space. ${outcomes[outcome]} `,
+    "This browser has deleted your stored work, which happens when the disk runs low or site data is cleared. ",
+    `${outcomes[outcome]} `,
     ...(outcome === "gone" ? [] : [button("Save as a file", saveAsFile), " "]),
     button("Dismiss", () => notice.remove()),
   );

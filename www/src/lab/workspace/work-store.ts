@@ -98,12 +98,18 @@ export class WorkStore implements SharedStore {
   /** Set from the report of a loss until the database has the work again. */
   #hasReportedLoss = false;
 
-  /** `lost` is called when the browser turns out to have deleted the work and its versions. */
-  constructor(readonly lost: (hasCopy: boolean) => void) {}
+  /**
+   * `lost` is called when the browser turns out to have deleted the work and its versions. `sawWork` reports whether
+   * this tab has seen stored work, which reveals a deletion that has left no trace.
+   */
+  constructor(
+    readonly lost: (hasCopy: boolean) => void,
+    readonly sawWork: () => boolean,
+  ) {}
 
   /** Returns the work that the database has, or else its copy. */
   #orCopy(found: Stored | undefined): Stored | undefined {
-    if (found || !hadWork()) return found;
+    if (found || !(hadWork() || this.sawWork())) return found;
     const copy = readSpareCopy();
     if (!this.#hasReportedLoss) this.lost(copy !== undefined);
     this.#hasReportedLoss = true;

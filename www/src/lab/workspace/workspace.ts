@@ -56,7 +56,10 @@ export function showsFolder(): boolean {
 export class Workspace {
   /** The folder that `tabraft lab serve` serves, whose files are edited in an external editor. Otherwise "". */
   folder = "";
-  #store = new WorkStore((hasCopy) => this.#reportLoss(hasCopy));
+  #store: WorkStore = new WorkStore(
+    (hasCopy) => this.#reportLoss(hasCopy),
+    () => this.#sync.known.firstSave !== undefined,
+  );
   #lossNotice: HTMLElement | undefined;
   /** The earlier versions, the newest first. */
   versions: Version[] = [];
