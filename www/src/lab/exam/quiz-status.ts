@@ -36,7 +36,7 @@ export class QuizStatus {
   #announceTime(left: number): void {
     const minute = 60_000;
     if (left === Infinity) say(this.#timeNote, "");
-    else if (left === 0) say(this.#timeNote, "The time is up.");
+    else if (left === 0) say(this.#timeNote, "The quiz takes no more answers.");
     else if (left <= minute) say(this.#timeNote, "Less than a minute is left.");
     else if (left > this.#lastLeft + minute) say(this.#timeNote, `Now ${Math.round(left / minute)} minutes are left.`);
     this.#lastLeft = left;
@@ -54,8 +54,8 @@ function clockText(paper: ExamState): string {
 function elsewhereText(paper: ExamState): string {
   const other = countedInstead(paper);
   if (!other) return "";
-  if (isOver(paper)) return `Your paper from another device counts, with ${markOf(other)} correct.`;
-  if (isHandedIn(other)) return "You have handed in a paper on another device. That one counts.";
+  if (isOver(paper)) return `Your other paper counts, with ${markOf(other)} correct.`;
+  if (isHandedIn(other)) return "You have handed in another paper. That one counts.";
   const answers = count(countAnswers(other), "answer");
-  return `Your paper on another device has ${answers}. It counts while this one has fewer.`;
+  return `Your other paper has ${answers}. It counts while this one has fewer.`;
 }
