@@ -175,6 +175,11 @@ func TestSlipsOfTheFingerCostNoAnswers(t *testing.T) {
 	pressInClass(t, teacher, "Start a 10-minute quiz")
 	ann.answerQuiz(7, 7)
 
+	waitTrue(t, ann, "no way back on the quiz's page", loadTimeout, firstMatch(".to-quiz:not([hidden])")+" === null")
+	ann.clickText("tabraft-header a", "Learn")
+	ann.clickText("class-status button", "Back to the quiz")
+	ann.answerQuiz(7, 7)
+
 	// The taps are too slow for a double click.
 	for range 2 {
 		ann.eval(`document.querySelector(".panel .actions button").click()`, nil)
@@ -186,7 +191,7 @@ func TestSlipsOfTheFingerCostNoAnswers(t *testing.T) {
 	ann.clickText("class-status > button", "Ann")
 	ann.clickText("class-status button", "Leave the class")
 	shown := waitText(t, ann, ".side", "You have left the class", loadTimeout)
-	if contains(shown, "time is up") || !contains(shown, "Discard this paper") {
+	if contains(shown, "time is up") || contains(shown, "no more answers") || !contains(shown, "Discard this paper") {
 		t.Errorf("the page says %q", shown)
 	}
 }

@@ -1,6 +1,7 @@
 // <class-status> is a student's item in the header: the name, the number of completed steps, and the connection to the
 // teacher. Clicking it opens a card with details. It also shows the dialogs that the teacher's commands open.
 
+import { hasOpenQuiz } from "../lab/exam/paper";
 import { inDisplayOrder } from "../ui/choices";
 import { button, drawOnce, h, say, set } from "../ui/dom";
 import { progress } from "../ui/progress";
@@ -57,6 +58,7 @@ export class ClassStatus extends HTMLElement {
   );
   #question = h("dialog", { class: "class-ask" });
   #labNote = h("dialog", { class: "class-lab", "aria-label": "The class is in the lab" });
+  #toQuiz = button("Back to the quiz", () => location.assign(at("lab/exam/")), { class: "primary to-quiz" });
   #shownPoll = "";
   #paused = false;
   #wasPlaying = false;
@@ -99,7 +101,7 @@ export class ClassStatus extends HTMLElement {
       ),
       this.#device,
     );
-    this.append(this.#open, this.#card);
+    this.append(this.#open, this.#card, h("span", {}, this.#toQuiz));
     document.body.append(this.#pauseDialog, this.#question, this.#labNote);
     // Only the teacher can end a pause.
     this.#pauseDialog.addEventListener("cancel", (event) => event.preventDefault());
@@ -127,6 +129,7 @@ export class ClassStatus extends HTMLElement {
     const total = done.length + gaps.length + passed.length;
     say(this.#count, contact === "here" ? `${total} ✓` : connectionLabel[contact]);
     set(this, "data-contact", contact);
+    this.#toQuiz.hidden = location.href.startsWith(at("lab/exam/")) || !hasOpenQuiz();
     // The label begins with the visible text, which people who use voice control will say.
     const shown = contact === "here" ? `${total} done` : connectionLabel[contact];
     set(this.#open, "aria-label", `${name}, ${shown}. ${connectionText[contact]}`);

@@ -141,6 +141,12 @@ export function hasBegunQuiz(): boolean {
   return paper?.test === String(liveTest()?.at) && paper.given.some((choice) => choice !== null);
 }
 
+/** Reports whether the student has a paper of the class's quiz that takes answers. */
+export function hasOpenQuiz(): boolean {
+  const paper = liveTest() && storedExam();
+  return paper !== undefined && paper.test !== "" && isOpen(paper);
+}
+
 /** Stores a new exam, unless the student has begun the live quiz. Returns the exam that is stored then. */
 export function storeExam(paper: ExamState): ExamState {
   return hasBegunQuiz() ? storedExam()! : write(paper);
