@@ -72,9 +72,7 @@ func (g External) Hangs(message, inStart string) *Failure {
 		f.addBlockedStart(s.ofServer(inStart), inStart)
 	} else if f.Finding == nil {
 		// A service's goroutines also carry the label "tester", so omit those that the student's code started.
-		f.Stacks = s.ofServer("tester").text(func(g goroutine) bool {
-			return !slices.ContainsFunc(g.studentFrames(), func(f frame) bool { return f.creator })
-		})
+		f.Stacks = s.ofServer("tester").text(func(g goroutine) bool { return !g.isStartedByStudent() })
 	}
 	return f
 }

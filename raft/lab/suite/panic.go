@@ -138,7 +138,7 @@ func ExplainCrash(stderr string) (Crash, bool) {
 		text, _, _ = strings.Cut(text[j:], "\n\n")
 		g, _, _ := parseGoroutine(text)
 		head, _, _ := strings.Cut(text, "\n")
-		c.Server, c.Test, c.Seed = g.server, labelOf(head, "test"), labelOf(head, "seed")
+		c.Server, c.Test, c.Seed = g.owner(), labelOf(head, "test"), labelOf(head, "seed")
 		if strings.HasPrefix(c.Message, "fatal error: ") && strings.Contains(c.Message, "out of memory") {
 			// The goroutine that allocated last need not be the one that used up the memory, so no line is blamed.
 			return Crash{Test: c.Test, Seed: c.Seed, Message: outOfMemory, OutOfMemory: true}, true

@@ -3,6 +3,7 @@ package suite
 import (
 	"fmt"
 	"maps"
+	"path"
 	"runtime"
 	"slices"
 	"strconv"
@@ -222,9 +223,22 @@ func (g goroutine) waits() string {
 	return "waits: " + g.state
 }
 
+// owner returns the goroutine's label, or "" if that does not tell whose goroutine it is. In a course's own test, a
+// service's goroutines inherit the tester's label, and its handlers get that label by calling Start.
+func (g goroutine) owner() string {
+	if g.server == "tester" && (g.isStartedByStudent() || g.handlesRPC()) {
+		return ""
+	}
+	return g.server
+}
+
+func (g goroutine) isStartedByStudent() bool {
+	return slices.ContainsFunc(g.studentFrames(), func(f frame) bool { return f.creator })
+}
+
 func (g goroutine) who() string {
-	switch g.server {
-	case "": // goroutines in a room have no labels
+	switch g.owner() {
+	case "": // also in a room, whose goroutines have no labels
 		return "a goroutine"
 	case "tester":
 		return "tester"
@@ -306,10 +320,12 @@ func (s stacks) explainLock() (string, *rules.Finding, goroutine) {
 		{rules.RPCUnderLock, callsWithLock, "waits for the reply of an RPC"},
 		// An RPC handler usually takes the lock first, so it is more likely to hold the lock than a goroutine that
 		// waits for other goroutines.
-		{rules.WaitUnderLock, func(g goroutine, _ stacks) bool { return g.handlesRPC() && g.onChannel() },
-			"is blocked on a channel"},
-		{rules.WaitUnderLock, func(g goroutine, _ stacks) bool { return g.state == "sync.WaitGroup.Wait" },
-			"waits for other goroutines"},
+		{rules.WaitUnderLock, func(g goroutine, lockers stacks) bool {
+			return g.handlesRPC() && g.onChannel() && g.sharesPackageWith(lockers)
+		}, "is blocked on a channel"},
+		{rules.WaitUnderLock, func(g goroutine, lockers stacks) bool {
+			return g.state == "sync.WaitGroup.Wait" && g.sharesPackageWith(lockers)
+		}, "waits for other goroutines"},
 	} {
 		for _, g := range s {
 			waiting := lockers[g.server]
@@ -324,8 +340,11 @@ func (s stacks) explainLock() (string, *rules.Finding, goroutine) {
 	}
 	for _, g := range s {
 		if waiting := lockers[g.server]; len(waiting) > 0 {
-			text := fmt.Sprintf("goroutines of %s wait for a lock (%d, the first in %s)",
-				waiting[0].who(), len(waiting), waiting[0].where())
+			who := "goroutines"
+			if waiting[0].owner() != "" {
+				who += " of " + waiting[0].who()
+			}
+			text := fmt.Sprintf("%s wait for a lock (%d, the first in %s)", who, len(waiting), waiting[0].where())
 			return text + ". Look for a return or a panic without Unlock, a second Lock by the same goroutine, " +
 					"two locks taken in different orders, or a lock held during a sleep or an RPC",
 				rules.NewFinding(rules.LockNotReleased, waiting[0].server, text), waiting[0]
@@ -348,7 +367,7 @@ func sendsWhileServiceWaits(g goroutine, lockers stacks) bool {
 // that of a goroutine started just for the call, or another goroutine is waiting for the lock at an earlier line of the
 // same function.
 func callsWithLock(g goroutine, lockers stacks) bool {
-	if !g.has("labrpc.(*ClientEnd).Call") {
+	if !g.has("labrpc.(*ClientEnd).Call") || !g.sharesPackageWith(lockers) {
 		return false
 	}
 	own := g.calls()
@@ -363,6 +382,24 @@ func callsWithLock(g goroutine, lockers stacks) bool {
 		}
 	}
 	return false
+}
+
+// sharesPackageWith reports whether g is in a package of the student's in which one of the lockers is, too. Otherwise g
+// does not hold their lock: a goroutine of the Raft, for example, never has the lock of its service.
+func (g goroutine) sharesPackageWith(lockers stacks) bool {
+	for _, f := range g.calls() {
+		for _, l := range lockers {
+			if slices.ContainsFunc(l.calls(), func(at frame) bool { return at.packageName() == f.packageName() }) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (f frame) packageName() string {
+	name, _, _ := strings.Cut(path.Base(f.function), ".")
+	return name
 }
 
 // handlesRPC reports whether the goroutine is running an RPC handler, under the lab's labrpc or a course's.

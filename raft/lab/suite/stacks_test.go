@@ -128,3 +128,48 @@ myraft.(*Raft).replicate(0x1)
 		t.Error(why)
 	}
 }
+
+// A Raft nearly always waits for something, but it cannot hold the lock of its service.
+func TestRaftIsNotBlamedForTheLockOfItsService(t *testing.T) {
+	const head = `goroutine 7 [%s, synctest bubble 4 labels:{"lab": "1", "server": "1"}]:` + "\n"
+	const inService = "ds/shardkv.(*ShardKV).Get(0x1)\n\tds/shardkv/server.go:97 +0x1c\n"
+	const inRaft = "ds/raft.(*Raft).send(0x1)\n\tds/raft/raft.go:197 +0x1c\n"
+	const inCall = "tabraft/raft/lab/labrpc.(*ClientEnd).Call(0x1)\n\tlabrpc.go:50\n"
+	for state, frames := range map[string]string{
+		"chan receive":        inCall + strings.Repeat(inRaft, 3),
+		"select":              inRaft + "tabraft/raft/lab/labrpc.(*call).run(0x1)\n\tcall.go:50\n",
+		"sync.WaitGroup.Wait": inRaft,
+	} {
+		raft, _, _ := parseGoroutine(fmt.Sprintf(head, state) + frames)
+		for waitsIn, wantsRaft := range map[string]bool{inService: false, inRaft + inService: true} {
+			locker, _, _ := parseGoroutine(fmt.Sprintf(head, "sync.Mutex.Lock") + waitsIn)
+			if why, _, blamed := (stacks{raft, locker}).explainLock(); (blamed.state == state) != wantsRaft {
+				t.Errorf("%s: %s", state, why)
+			}
+		}
+	}
+}
+
+// In a course's own test, a service's goroutines have the tester's label.
+func TestGoroutineOfAServiceIsNotCalledTheTesters(t *testing.T) {
+	const waits = `goroutine 7 [sync.Mutex.Lock, synctest bubble 4 labels:{"lab": "1", "server": "tester"}]:
+ds/kvraft.(*KVServer).apply(0x1)
+	ds/kvraft/server.go:120 +0x1c
+`
+	for caller, isTesters := range map[string]bool{
+		"created by ds/kvraft.StartKVServer in goroutine 6\n\tds/kvraft/server.go:60": false,
+		"tabraft/raft/lab/harness/probe.(*Call).Handle(0x1)\n\tprobe/network.go:60":   false,
+		"ds/kvraft.TestBasic(0x1)\n\tds/kvraft/test_test.go:60":                       true,
+	} {
+		g, _, _ := parseGoroutine(waits + caller)
+		why, _, _ := stacks{g}.explainLock()
+		crash, _ := ExplainCrash("panic: no\n\n" + waits + caller)
+		crash.Test = "Basic3A"
+		headline, _, _ := strings.Cut(crash.String(), "\n")
+		for _, text := range []string{why, stacks{g}.studentsText(), headline} {
+			if strings.Contains(text, "tester") != isTesters {
+				t.Error(text)
+			}
+		}
+	}
+}
