@@ -18,12 +18,14 @@ import (
 type Read struct {
 	Key       string
 	RepliedAt time.Duration
+	// OtherPuts has the values of the key's Puts with which the read's result does not begin.
+	OtherPuts []string
 	// IfStored replaces the finding if a recording shows that the server had the value when it replied.
 	IfStored *Finding
 }
 
-// addRead adds the lines with which a server replied although it had the value, or else the line that removed the
-// value. It adds nothing if the server never stored the value.
+// addRead adds the lines with which a server replied although it had the value or that of a later Put, or else the line
+// that removed the value. It adds nothing if the server never stored the value.
 func (q *chainBuilder) addRead(server *record.Server, cause *Finding) {
 	var later *record.Value // the change of the key that followed the one in question
 	for e := range record.Executions(q.until) {
@@ -34,6 +36,11 @@ func (q *chainBuilder) addRead(server *record.Server, cause *Finding) {
 		case change == nil:
 		case !change.IsWrite() || !q.includes(change, cause.Written):
 			later = change
+		case later != nil && storesAnyOf(later, cause.Read.OtherPuts):
+			// A Put is right to replace the value. The read lacks that one too, so its result came from elsewhere.
+			q.addReply(server, cause.Read)
+			q.add(e.Line, q.statementText(e)).isPlace = true
+			return
 		case later != nil:
 			q.why(later.Ref.Execution())
 			q.addStatement(e)
@@ -80,6 +87,10 @@ func changeOfKey(e *record.Execution, key string) *record.Value {
 		}
 	}
 	return nil
+}
+
+func storesAnyOf(change *record.Value, values []string) bool {
+	return slices.ContainsFunc(values, func(value string) bool { return holds(reflect.ValueOf(change.Data), value) })
 }
 
 func replacesStore(v *record.Value) bool {

@@ -185,3 +185,30 @@ func TestWrongReadIsNotBlamedOnTheWrite(t *testing.T) {
 		}
 	}
 }
+
+// The deposed leader answers with a value from before the partition. By then it has applied the majority's Puts, each
+// of which has rightly replaced the value before it.
+func TestStaleReadIsNotBlamedOnALaterPut(t *testing.T) {
+	tier.Lab(t)
+	path := buildRecorded(t, Service{Name: "reads-early", Of: "kvraft",
+		Patches: patch("server.go", "reply *GetReply) {\n", `reply *GetReply) {
+	kv.mu.Lock()
+	early := kv.data[args.Key]
+	kv.mu.Unlock()
+	_, led := kv.rf.GetState()
+	if _, err := kv.execute(Op{Kind: "Get"}); led && err != OK {
+		time.Sleep(500 * time.Millisecond)
+		reply.Value, reply.Err = early, OK
+		return
+	}
+`)})
+	replay := builder.ReplayIn(func() (string, error) { return path, nil }, suite.Complete)
+	first, err := replay(t.Context(), "OnePartition3A", 3000003, 0)
+	must.Succeed(t, err)
+	report := replay.Record(t.Context(), first).Report("")
+	for _, text := range []string{"without getting the value", "set `reply.Value` to", "in (*KVServer).Get\n"} {
+		if !strings.Contains(report, text) {
+			t.Errorf("no %q in\n%s", text, report)
+		}
+	}
+}

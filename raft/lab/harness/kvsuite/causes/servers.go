@@ -77,8 +77,20 @@ func (l *analysis) lostWrite(write, read int) *rules.Finding {
 		return observed(f.Label, SnapshotNotRead, s.startedAt, id,
 			"%s; server %d restarted at %s with a snapshot that contains that value", f.Text, id, seconds(s.startedAt))
 	}
-	f.Written, f.Read = o.Value, &rules.Read{Key: z.Key, RepliedAt: got.handled, IfStored: stored}
+	f.Written = o.Value
+	f.Read = &rules.Read{Key: z.Key, RepliedAt: got.handled, OtherPuts: l.otherPuts(z), IfStored: stored}
 	return f
+}
+
+// otherPuts returns rules.Read.OtherPuts.
+func (l *analysis) otherPuts(read *linearizability.Op) (values []string) {
+	for _, o := range l.ops {
+		isPut := o.Kind == linearizability.Put || o.Kind == linearizability.PutVersion
+		if isPut && o.Key == read.Key && !strings.HasPrefix(read.Got, o.Value) {
+			values = append(values, o.Value)
+		}
+	}
+	return values
 }
 
 // isValueWith reports whether a field of a reply is the value that was read, and contains a text.
