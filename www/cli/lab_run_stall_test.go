@@ -80,3 +80,21 @@ func TestStuckControllerIsNamedEarly(t *testing.T) {
 	out := runUntil(t, "still running", root, "shardkv1", "-builtin", "-run", "JoinBasic")
 	wantInOrder(t, out, "is still running after 2", "no InstallShard of shard")
 }
+
+// The test waits for these reads only in an extra step, so its verdict needs a second run.
+func TestHangIsNamedBeforeTheRunWithoutExtraSteps(t *testing.T) {
+	tier.Lab(t)
+	root := sample.Services(t, "../..").Replace(t, "num: num, serves: true", "num: num",
+		"time.Sleep(retryInterval)\n\told :=", "time.Sleep(50 * retryInterval)\n\told :=").Write(t)
+	out := runUntil(t, "known so far", root, "shardkv1", "-builtin", "-run", "JoinBasic")
+	wantInOrder(t, out, "without the lab's extra steps; known so far", "with ErrWrongGroup")
+	wantNone(t, out, "FAILED")
+}
+
+func TestClerkThatHangsInItsFirstOperationHasItsLinesInTheReport(t *testing.T) {
+	tier.Lab(t)
+	root := sample.Checkout(t, "../..", "").With("src/kvraft/course_test.go", serviceTests).
+		Replace(t, acceptsGet, acceptsGet+` && reply.Err == "Ok"`).Write(t)
+	out := runUntil(t, "Again:", root, "kvraft", "-run", "Result")
+	wantInOrder(t, out, "Explaining", "Stalled:", "C0  client.go:", "`reply.Err == \"Ok\"` was false")
+}

@@ -43,7 +43,7 @@ type Options struct {
 	// the test's ID and the total number of runs.
 	Started func(test string, of int)
 	// Stalled, if not nil, is called like Started when an operation has waited for long, at most once per test. The
-	// run continues. text is a clause that follows the test's name.
+	// run continues, or is repeated for its verdict. text is a clause that follows the test's name.
 	Stalled func(test string, seed uint64, text string)
 	// Done, if not nil, is called after each run, never concurrently and in no particular order. Its parameters are the
 	// run's result, the number of finished runs, and the total number of runs.
@@ -223,9 +223,16 @@ func (o Options) runTask(ctx context.Context, program string, t task, stalled fu
 	if err != nil || !o.Judge {
 		return r, err
 	}
+	if stalled != nil && r.NeedsJudge() && isStalledService(r) { // the next run will probably hang for longer
+		stalled("is repeated without the lab's extra steps; known so far: " + r.Failure.Diagnosis.Text)
+	}
 	return Judge(r, func(mode suite.Mode) (Result, error) {
 		return runProgram(ctx, &Process{Path: program}, o.Real, task{t.test, t.seed, mode})
 	})
+}
+
+func isStalledService(r Result) bool {
+	return r.Service && r.Failure != nil && r.Failure.Diagnosis != nil && r.Failure.Diagnosis.Label == "Stalled"
 }
 
 // Judge is like suite.Judge, for results that include the program's output.
