@@ -224,11 +224,22 @@ func (r *Shards) unanswered(ops []linearizability.Op, now time.Duration) *rules.
 			"configuration since %s; it has sent %d requests, the last to group %d",
 			client, shard, seconds(read), n, asked[n-1].group)
 	}
-	if q := r.lastRefusal(client, shard); q != nil && q.sent >= ops[op].Call && r.neverArrived(shard, q.group) {
+	q := r.lastRefusal(client, shard)
+	if q != nil && q.sent >= ops[op].Call && r.neverArrived(shard, q.group) && !r.mayHaveArrived(shard, q.group) {
 		return observed("Stalled", PublishedEarly, q.handled, -1, "%s waits for shard %d, which group %d rejects; "+
 			"no InstallShard has made that group its latest owner", client, shard, q.group)
 	}
 	return nil
+}
+
+// mayHaveArrived reports whether a group has handled a request that the lab cannot read, and that may have installed a
+// shard. Students rename methods and fields, and some leave Err empty on success.
+func (r *Shards) mayHaveArrived(shard, group int) bool {
+	const unknownShard = -1
+	return slices.ContainsFunc(slices.Concat(r.moves[shard], r.moves[unknownShard]), func(q *request) bool {
+		isUnreadable := q.method == "" || q.method == install && (q.shard == unknownShard || q.err == "")
+		return isUnreadable && q.group == group && q.handled > 0 && !q.refused()
+	})
 }
 
 // LastAsked returns the group that received the last request of an operation, or 0.
