@@ -91,10 +91,11 @@ func TestHangIsNamedBeforeTheRunWithoutExtraSteps(t *testing.T) {
 	wantNone(t, out, "FAILED")
 }
 
-func TestClerkThatHangsInItsFirstOperationHasItsLinesInTheReport(t *testing.T) {
+func TestDeadlockedClientIsNotCalledAServer(t *testing.T) {
 	tier.Lab(t)
-	root := sample.Checkout(t, "../..", "").With("src/kvraft/course_test.go", serviceTests).
-		Replace(t, acceptsGet, acceptsGet+` && reply.Err == "Ok"`).Write(t)
-	out := runUntil(t, "Again:", root, "kvraft", "-run", "Result")
-	wantInOrder(t, out, "Explaining", "Stalled:", "C0  client.go:", "`reply.Err == \"Ok\"` was false")
+	const file = "src/shardkv1/client.go"
+	files := emptied(t, file, "Put", "var mu sync.Mutex\nmu.Lock()\nmu.Lock()\nreturn rpc.OK")
+	files[file] = strings.Replace(files[file], "import (", "import (\n\"sync\"", 1)
+	out := runUntil(t, "Again:", files.Write(t), "shardkv1", "-builtin", "-run", "JoinBasic")
+	wantInOrder(t, out, "Deadlock:", "; client 0 has held that lock")
 }

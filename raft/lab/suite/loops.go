@@ -44,7 +44,7 @@ func (l *loopFinder) sample(s stacks) {
 		case at != nil:
 			at.calls = commonPrefix(at.calls, g.calls())
 		case l.samples == 1:
-			at = &loop{server: g.server, calls: g.calls()}
+			at = &loop{server: g.owner(), calls: g.calls()}
 			l.seen[g.id] = at
 		default:
 			continue
@@ -102,9 +102,9 @@ type Loop struct {
 
 // Message returns advice about the loop. where describes its location.
 func (l Loop) Message(where string) string {
-	return fmt.Sprintf("server %s has been in %s for %.0f s without waiting for anything. "+
+	return fmt.Sprintf("%s has been in %s for %.0f s without waiting for anything. "+
 		"If the loop there waits for something, put time.Sleep(10 * time.Millisecond) into it: "+
-		"time passes for the others only while a server waits", l.Server, where, l.Still)
+		"time passes for the others only while a server waits", goroutine{server: l.Server}.who(), where, l.Still)
 }
 
 // loopFailure returns the failure of a run in which virtual time has stopped. The parameter still says for how long, in

@@ -173,3 +173,13 @@ ds/kvraft.(*KVServer).apply(0x1)
 		}
 	}
 }
+
+func TestOnlyAServersLoopIsPutOnAServer(t *testing.T) {
+	for label, want := range map[string]string{
+		"2 of group 1": "server 2 of group 1", "client 3": "client 3", "controller 1": "controller 1", "": "a goroutine",
+	} {
+		if got := (Loop{Server: label}).Message("Get"); !strings.HasPrefix(got, want+" has been in Get") {
+			t.Error(got)
+		}
+	}
+}

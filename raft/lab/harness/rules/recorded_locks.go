@@ -74,7 +74,11 @@ func summaryOf(lock record.Blockage, code *Code) string {
 	case lock.Twice:
 		text = fmt.Sprintf("%s takes a lock at %s that it already holds", function, line)
 	}
-	return fmt.Sprintf("%s; server %s has held that lock since %s", text, lock.Server.Name, seconds(lock.Since))
+	holder := lock.Server.Name
+	if !strings.HasPrefix(holder, "client ") {
+		holder = "server " + holder
+	}
+	return fmt.Sprintf("%s; %s has held that lock since %s", text, holder, seconds(lock.Since))
 }
 
 // exitOf says how a function was left at its last line. A panic that the student's code recovers is not recorded.
