@@ -200,8 +200,10 @@ func useClass(t *testing.T, b *browser, site string) {
 	wantAccessible(t, projector, "the projector")
 
 	student.click(".steps li:last-child button")
+	student.answerDialogs(true)
 	student.clickText(".actions button", "Hand in")
 	wantStartAt(t, student, ".handed-in")
+	waitText(t, teacher, ".results", "1 of 1 submitted", spreadTimeout)
 	pressInClass(t, teacher, "End the quiz")
 	wantStartAt(t, student, ".sum")
 	wantAccessible(t, student, "a quiz's solutions")

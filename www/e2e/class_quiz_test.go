@@ -47,6 +47,12 @@ func secondClick(find string) string {
 	return find + `.dispatchEvent(new MouseEvent("click", { detail: 2, bubbles: true }))`
 }
 
+// answerDialogs makes the page's confirm() return an answer, and record its question in window.asked.
+func (tb *tab) answerDialogs(answer bool) {
+	tb.t.Helper()
+	tb.eval(fmt.Sprintf(`void (window.confirm = (text) => (window.asked = text, %t))`, answer), nil)
+}
+
 // A student and the teacher each have two tabs, and another student leaves before the end.
 func TestQuizSurvivesSecondTabs(t *testing.T) {
 	tier.Browser(t)
@@ -69,10 +75,6 @@ func TestQuizSurvivesSecondTabs(t *testing.T) {
 	ann.answerQuiz(1, 1)
 	again := phone.open(s.url + "lab/exam/#new")
 	again.answerQuiz(2, 8)
-	again.clickText(".steps button", "7")
-	again.clickText(".actions button", "Next")
-	again.eval(secondClick(firstMatch(".choices [aria-pressed=false]")), nil)
-	again.eval(secondClick(firstWithText(".actions button", "Hand in")), nil)
 	again.clickText(".actions button", "Hand in")
 	waitText(t, ann, ".handed-in", "Handed in", spreadTimeout)
 	bob.answerQuiz(1, 2)
@@ -81,6 +83,7 @@ func TestQuizSurvivesSecondTabs(t *testing.T) {
 
 	teacher.front()
 	waitTrue(t, teacher, "no Pause", spreadTimeout, "!"+firstWithText(".activities button", "Pause"))
+	teacher.answerDialogs(true) // Bob may still count as connected
 	teacher.clickText(".activities button", "End the quiz")
 	teacher.waitClickable(".activities button", "Pause")
 	teacher.eval(secondClick(firstWithText(".activities button", "Pause")), nil)
@@ -180,10 +183,25 @@ func TestSlipsOfTheFingerCostNoAnswers(t *testing.T) {
 	ann.clickText("class-status button", "Back to the quiz")
 	ann.answerQuiz(7, 7)
 
-	// The taps are too slow for a double click.
-	for range 2 {
-		ann.eval(`document.querySelector(".panel .actions button").click()`, nil)
+	// Each tap on the place of Next hits it, however long the next question is.
+	for _, size := range [][2]int64{{1366, 657}, {1920, 1080}, {844, 390}, {360, 640}, {390, 844}} {
+		ann.view(size[0], size[1], "light")
+		ann.clickText(".steps button", "1")
+		var next point
+		ann.eval(`((box) => ({ x: box.x + box.width / 2, y: box.y + box.height / 2 }))(`+
+			firstWithText(".side .actions button", "Next")+`.getBoundingClientRect())`, &next)
+		for range 9 {
+			ann.clickAt(next)
+		}
+		waitText(t, ann, ".steps [aria-current]", "8", spreadTimeout)
 	}
+
+	ann.answerDialogs(false)
+	ann.clickText(".actions button", "Hand in")
+	waitTrue(t, ann, "a question", spreadTimeout, `window.asked?.includes("not answered 7 questions")`)
+	teacher.answerDialogs(false)
+	pressInClass(t, teacher, "End the quiz")
+	waitTrue(t, teacher, "a question", spreadTimeout, `window.asked?.includes("1 unfinished paper")`)
 	ann.answerQuiz(8, 8)
 	waitMarks(t, teacher, "Ann 2 of 8 so far")
 

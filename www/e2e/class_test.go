@@ -93,6 +93,7 @@ func TestClassRunsTwoQuizzes(t *testing.T) {
 	waitText(t, projector, "main", "0 of 1 submitted", spreadTimeout)
 	waitText(t, projector, ".clock", ":", spreadTimeout)
 	waitText(t, student, ".clock", "left", loadTimeout)
+	student.answerDialogs(true)
 	student.eval(`document.querySelector(".choices button").click(),
 		document.querySelector(".steps li:last-child button").click(),
 		[...document.querySelectorAll(".actions button")].find((b) => b.textContent === "Hand in").click()`, nil)

@@ -2,6 +2,7 @@
 // leads through the hour. The file also draws the results of a poll.
 
 import { button, drawOnce, h, popover, say, set } from "../ui/dom";
+import { count } from "../ui/labels";
 import { preloadText, type Poll } from "./board";
 import type { Activities } from "./activities";
 import { findActivity, headingOf, type Activity, type Course } from "./course";
@@ -18,7 +19,7 @@ export class ActivitiesPanel {
   #startQuiz = button("Start a 10-minute quiz", () => this.#activities.startQuiz(), {
     title: "Questions about a run of Raft, using the student's own code if there is any",
   });
-  #endQuiz = button("End the quiz", () => this.#activities.endQuiz(), {
+  #endQuiz = button("End the quiz", () => this.#confirmEnd(), {
     hidden: true,
     title: "Collects the papers, and shows the solutions",
   });
@@ -69,7 +70,6 @@ export class ActivitiesPanel {
       if (event.detail > 1 && event.target !== this.#extendQuiz) event.stopPropagation();
     };
     this.element.addEventListener("click", ignoreRepeat, { capture: true });
-    this.#endQuiz.addEventListener("click", () => this.#title.focus()); // the button disappears
     this.#send.addEventListener("click", () => {
       this.#isChosen = false;
       activities.sendTo(this.#menu.value);
@@ -95,6 +95,16 @@ export class ActivitiesPanel {
       one.classList.toggle("primary", one === primary);
     this.answers.hidden = !question;
     drawOnce(this.answers, question, () => (question ? pollResults(question) : []));
+  }
+
+  /** Ends the quiz. That cannot be undone, so the teacher is asked if students would lose time. */
+  #confirmEnd(): void {
+    const { room, quiz, timeLeft } = this.#activities;
+    const writing = room.people.filter(({ here, results }) => here && !results[String(quiz?.at)]?.done).length;
+    const warning = `End the quiz early? That collects ${count(writing, "unfinished paper")} and shows the solutions.`;
+    if (timeLeft > 0 && writing > 0 && !confirm(warning)) return;
+    this.#activities.endQuiz();
+    this.#title.focus(); // the button disappears
   }
 
   #drawNow(): void {

@@ -9,7 +9,7 @@ import { countCorrect, markOf, quizTime, type CountedResult, type Result } from 
 
 const unsubmittedNote =
   "A paper that is not submitted counts with the answers that have arrived. " +
-  "Any others follow when that student's page reconnects.";
+  "If that student's page is not connected, any others follow when it reconnects.";
 
 export class QuizPanel {
   #title = h("h2", { "aria-live": "polite" });

@@ -4,6 +4,7 @@
 import { membership } from "../../class/entry";
 import { button, h, say, set } from "../../ui/dom";
 import { startAt } from "../../ui/heading";
+import { count } from "../../ui/labels";
 import { PageHeader } from "../../room/elements/page-header";
 import { stateTable } from "../../pictures/state-table";
 import { legend, Trace } from "../../pictures/trace";
@@ -48,11 +49,19 @@ class Exam {
   #steps = h("ol", { class: "steps", "aria-label": "Questions" });
   #status = new QuizStatus();
   #panel = h("section", { class: "panel", "aria-label": "Question" });
+  /** These buttons stay at the bottom of the window, so that a second tap on Next never hits a choice. */
+  #buttons = h("div", { class: "actions" });
+  #side = h(
+    "div",
+    { class: "side" },
+    this.#status.element,
+    this.#steps,
+    this.#panel,
+    h("div", { class: "foot" }, this.#status.unsent, this.#buttons),
+  );
   #print = h("div", { class: "print" });
   #index: number;
   #drawn = "";
-  /** True from going to another question until the next click in the panel. */
-  #hasJustMoved = false;
 
   constructor(public exam: ExamState) {
     this.#index = Math.max(0, exam.given.indexOf(null));
@@ -68,14 +77,13 @@ class Exam {
           h("h2", {}, "The servers now"),
           this.#state,
         ),
-        h("div", { class: "side" }, this.#status.element, this.#steps, this.#panel, this.#status.unsent),
+        this.#side,
       ),
       this.#print,
     );
     if (!this.#isInQuiz) addPracticeTabs("exam");
     noteWork(""); // clear the activity, or the board would show the student as stuck in a lesson
     for (const event of ["storage", "pageshow"]) addEventListener(event, () => this.#followOtherTabs());
-    this.#panel.addEventListener("click", (event) => this.#ignoreRepeat(event), { capture: true });
     setInterval(() => this.#tick(), 1000);
     this.#tick();
     this.#drawRun();
@@ -88,13 +96,6 @@ class Exam {
     document.title = "Quiz · tabraft";
     startAt(this.#panel.querySelector("h2")!);
     this.#status.announceSoon();
-  }
-
-  /** The second half of a double click on Next could hit a choice of the next question. */
-  #ignoreRepeat(event: MouseEvent): void {
-    const isNext = (event.target as Element).closest("[data-next]") !== null;
-    if (event.detail > 1 && this.#hasJustMoved && !isNext) event.stopPropagation();
-    else this.#hasJustMoved = false;
   }
 
   #followOtherTabs(): void {
@@ -157,10 +158,13 @@ class Exam {
   /** Redraws the panel, which removes the control that has the focus, and moves the focus to the result. */
   #showOutcome(): void {
     this.#draw();
-    this.#panel.querySelector<HTMLElement>(isOpen(this.exam) ? "h2" : ".sum, .handed-in")?.focus();
+    this.#side.querySelector<HTMLElement>(isOpen(this.exam) ? "h2" : ".sum, .handed-in")?.focus();
   }
 
   #handIn(): void {
+    const open = this.exam.given.filter((one) => one === null).length;
+    const warning = `You have not answered ${count(open, "question")}. Hand in anyway? That is final.`;
+    if (this.exam.test !== "" && open > 0 && !confirm(warning)) return;
     this.#show(handIn(this.exam));
     this.#showOutcome();
   }
@@ -206,8 +210,8 @@ class Exam {
         }),
       ),
       ...(solved ? [h("p", { class: "why", tabindex: -1 }, `${verdict} ${question.why}`)] : []),
-      h("div", { class: "actions" }, ...this.#actions()),
     );
+    this.#buttons.replaceChildren(...this.#actions());
   }
 
   /**
@@ -231,18 +235,17 @@ class Exam {
       last = this.#index === given.length - 1;
     const next = button("Next", () => this.#go(this.#index + 1), {
       class: last || (given[this.#index] === null && !done) ? "" : "primary",
-      "data-next": true,
     });
+    next.disabled = last; // it keeps its place, or one tap too many would press another button
     const open = given.filter((one) => one === null).length;
     if (!done) {
       const label = test === "" ? "Show all solutions" : "Hand in";
-      const finish = button(label, () => this.#handIn(), { class: open === 0 ? "primary" : "" });
+      const finish = button(label, () => this.#handIn(), { class: open === 0 ? "finish primary" : "finish" });
       finish.disabled = test !== "" && open === given.length;
-      next.disabled = last; // it keeps its place, or one tap too many would hand the paper in
       return [
         next,
-        ...(last || open === 0 ? [finish] : []),
         ...(open > 0 && last ? [h("span", { class: "soft" }, `${open} unanswered`)] : []),
+        ...(last || open === 0 ? [finish] : []),
       ];
     }
     if (hasLeftClass(this.exam)) {
@@ -256,12 +259,11 @@ class Exam {
       const text = `${state} The solutions appear when your teacher ends the quiz.`;
       return [h("p", { class: "handed-in", tabindex: -1 }, text), ...(this.#isInQuiz ? [] : [again])];
     }
-    return [...(last ? [] : [next]), again, button("Print", () => this.#printAll())];
+    return [next, again, button("Print", () => this.#printAll())];
   }
 
   #go(place: number): void {
     this.#index = place;
-    this.#hasJustMoved = true;
     this.#draw();
     this.#drawRun();
     this.#panel.querySelector("h2")!.focus();
@@ -269,7 +271,7 @@ class Exam {
 
   #choose(choice: number): void {
     this.#show(answer(this.exam, this.#index, choice));
-    this.#panel.querySelector<HTMLElement>(".why, [aria-pressed=true]:enabled, .handed-in")?.focus();
+    this.#side.querySelector<HTMLElement>(".why, [aria-pressed=true]:enabled, .handed-in")?.focus();
   }
 
   async #loadNewExam(): Promise<void> {
