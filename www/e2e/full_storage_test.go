@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chromedp/cdproto/page"
+
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
@@ -191,6 +193,37 @@ func TestAbortedTransactionLeavesTheSpareCopy(t *testing.T) {
 	tb.eval(`localStorage["tabraft.spare-copy"]`, &spare)
 	if !contains(spare, "three weeks") || contains(spare, "stale.go") {
 		t.Errorf("the spare copy is %.200s", spare)
+	}
+}
+
+// Chromium freezes hidden tabs to save energy. A transaction that such a tab holds would block all other tabs.
+func TestFrozenLabLetsAnotherTabSave(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	s, b := startServer(t), startBrowser(t, browserOptions{})
+	frozen, tb := b.openLab(s.url), b.openLab(s.url)
+	const holdNextTransaction = `((get) => {
+		IDBObjectStore.prototype.get = function (key) {
+			IDBObjectStore.prototype.get = get;
+			const again = () => { window.isHolding = true; this.count().onsuccess = again; };
+			again();
+			return get.call(this, key);
+		};
+		dispatchEvent(new Event("blur"));
+	})(IDBObjectStore.prototype.get)`
+	for _, moment := range []string{"idle", "saving"} {
+		if moment == "saving" {
+			frozen.eval(holdNextTransaction, nil)
+			waitTrue(t, frozen, "a transaction", loadTimeout, "window.isHolding === true")
+		}
+		frozen.lifecycle(page.SetWebLifecycleStateStateFrozen)
+		tb.front()
+		for i := range 3 { // the frozen tab is told of each save
+			tb.writeWord(fmt.Sprint(moment, i))
+		}
+		frozen.lifecycle(page.SetWebLifecycleStateStateActive)
+		frozen.front()
+		frozen.waitWord(moment + "2")
 	}
 }
 

@@ -8,6 +8,23 @@ export class NewerData extends Error {
     "If that does not help, ask the site's owner to update it";
 }
 
+// A frozen page still gets other tabs' messages, but not the results of its requests. So its transaction would never
+// end, and would block the database for all tabs. The page therefore aborts its transactions when it is frozen, and
+// begins none until it resumes.
+const running = new Set<IDBTransaction>();
+let resumed: Promise<unknown> | undefined;
+
+globalThis.document?.addEventListener("freeze", () => {
+  resumed = new Promise((resolve) => document.addEventListener("resume", resolve, { once: true }));
+  for (const transaction of running) {
+    try {
+      transaction.abort();
+    } catch {
+      // It is committing, which the browser finishes by itself.
+    }
+  }
+});
+
 export class Database {
   #opened: Promise<IDBDatabase> | undefined;
 
@@ -18,17 +35,19 @@ export class Database {
 
   /** Runs a transaction. Resolves when its changes are durable. */
   async run(mode: IDBTransactionMode, body: (store: IDBObjectStore) => void): Promise<void> {
+    await resumed;
     const begin = async () =>
       (await (this.#opened ??= this.#open())).transaction(this.store, mode, { durability: "strict" });
     const transaction = await begin().catch(() => {
       this.#opened = undefined; // the browser may have closed the database
       return begin();
     });
-    return new Promise((resolve, reject) => {
+    running.add(transaction);
+    return new Promise<void>((resolve, reject) => {
       transaction.oncomplete = () => resolve();
       transaction.onabort = () => reject(transaction.error ?? new Error("the transaction was aborted"));
       body(transaction.objectStore(this.store));
-    });
+    }).finally(() => running.delete(transaction));
   }
 
   #open(): Promise<IDBDatabase> {

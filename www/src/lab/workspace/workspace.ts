@@ -463,7 +463,7 @@ export class Workspace {
     }
     const save = () => this.#sync.run(always || state !== this.#storedState);
     try {
-      const saved = await save().catch(save); // a browser may abort the transaction of a page that it has frozen
+      const saved = await save().catch(save); // the transaction of a frozen page is aborted
       if (this.#channel) stash(null); // unless the page is unloading, the stash is obsolete now
       if (!saved) return;
       this.#storedState = state;
