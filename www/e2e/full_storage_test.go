@@ -138,12 +138,12 @@ func TestLabAfterItsDatabaseWasDeleted(t *testing.T) {
 
 	tb.clearSiteData("indexeddb")
 	tb.writeWord("while open")
-	waitText(t, tb, loss, "the earlier versions are gone", loadTimeout)
+	waitText(t, tb, loss, "from before the deletion are gone", loadTimeout)
 
 	tb.labPress(loss, "Dismiss")
 	tb.clearSiteData("local_storage,indexeddb")
 	tb.writeWord("while open, without a copy")
-	waitText(t, tb, loss, "the earlier versions are gone", loadTimeout)
+	waitText(t, tb, loss, "from before the deletion are gone", loadTimeout)
 
 	tb.fileMenu("the course's empty skeleton")
 	wantWithout("while open")

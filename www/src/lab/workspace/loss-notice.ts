@@ -4,8 +4,8 @@ import { button, h } from "../../ui/dom";
 
 /** What has become of the student's files. */
 const outcomes = {
-  restored: "Your files were restored, but the earlier versions are gone.",
-  open: "This tab still has your files, but the earlier versions are gone.",
+  restored: "Your files were restored, but the versions from before the deletion are gone.",
+  open: "This tab still had your files, but the versions from before the deletion are gone.",
   gone: "There was no room for a second copy. If you have saved your work as a file, drop it on this page.",
 };
 
