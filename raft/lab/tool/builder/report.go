@@ -153,7 +153,7 @@ func (r *Report) Summary() string {
 		b.WriteString("1 run passed")
 	case failed > 0:
 		fmt.Fprintf(&b, "%d of %d runs failed", failed, ran)
-	case untested > 0:
+	case untested > 0 || r.Stopped != "":
 		fmt.Fprintf(&b, "%d runs passed", ran)
 	default:
 		fmt.Fprintf(&b, "All %d runs passed", ran)

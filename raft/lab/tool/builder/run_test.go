@@ -71,6 +71,15 @@ func TestInterruptedRunKeepsItsResults(t *testing.T) {
 	}
 }
 
+// The run that a student interrupts is usually one that hangs.
+func TestInterruptedReportDoesNotSayThatAllPassed(t *testing.T) {
+	r := runFakeProgram(t, "passed", Options{Run: "2A", Count: 100})
+	r.Results = append(r.Results, r.Results[0])
+	if text := r.Summary(); !strings.HasPrefix(text, "2 runs passed") {
+		t.Error(text)
+	}
+}
+
 // A busy loop makes every run fail slowly and in the same way, so Run stops early.
 func TestRunStopsAfterAFewEndlessLoops(t *testing.T) {
 	const source = "package raft\n\nfunc (rf *Raft) killed() bool { return false }\n\nfunc (rf *Raft) ticker() {\n\tfor {\n\t\trf.killed()\n\t}\n}\n"
