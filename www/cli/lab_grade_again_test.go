@@ -119,3 +119,15 @@ func TestCopiesOfOtherGradebooksAreCalledOutOfDate(t *testing.T) {
 		}
 	}
 }
+
+// The plan does not know the new grade yet.
+func TestKeptCellIsListedWithTheNewGrade(t *testing.T) {
+	dir := classFolder(t, map[string]string{"table.csv": worksheet})
+	table := filepath.Join(dir, "table.csv")
+	if out := gradeAgain(t, dir, "-table", table); !strings.Contains(out, "Jane Doe (3.00, not 0)") {
+		t.Error(out)
+	}
+	if out := gradeAgain(t, dir, "-plan", "-table", table); !strings.Contains(out, "Jane Doe (3.00)") {
+		t.Error(out)
+	}
+}

@@ -144,6 +144,8 @@ func (c *gradedClass) writeTable(all []*grade.Scorecard) (*grade.Filled, error) 
 	if filled.Max == 0 {
 		fmt.Fprintf(c.out, "The column has %s.\n", c.scale(filled))
 	}
+	c.list("Already filled, and kept, although this run gives another grade "+
+		"(correct these cells yourself, or replace them all with -overwrite)", filled.Disagreements)
 	c.listRows(filled)
 	return filled, nil
 }
@@ -176,7 +178,7 @@ func (c *gradedClass) writeFeedback(all []*grade.Scorecard) error {
 	if err := os.WriteFile(name, archive, 0o644); err != nil {
 		return err
 	}
-	fmt.Fprintf(c.out, "%s has a feedback page for each student. %s\n", name,
+	fmt.Fprintf(c.out, "%s has a page for each graded student. %s\n", name,
 		cmp.Or(c.disclose.Words(time.Now()), "The pages show everything; -disclose limits that."))
 	pages := c.options.Folder
 	if c.disclose != nil {

@@ -217,6 +217,7 @@ func (c *gradedClass) planTable(planned []*grade.Scorecard) error {
 		fmt.Fprintf(c.out, "  Omitting -max for your own list or column is deprecated. "+
 			"If this cell is right, pass -max %v.\n", cmp.Or(filled.Max, c.options.Points.Total()))
 	}
+	c.list("Already filled, and kept (-overwrite replaces them)", filled.Kept)
 	c.listRows(filled)
 	return nil
 }
@@ -263,7 +264,6 @@ func (c *gradedClass) tableCopy(extension string) string {
 
 // listRows names the rows and submissions that the teacher should look at.
 func (c *gradedClass) listRows(filled *grade.Filled) {
-	c.list("Already filled, and kept (-overwrite replaces them)", filled.Kept)
 	c.list("Already filled, and replaced", filled.Replaced)
 	c.list("Left unchanged, because the match with a submission is ambiguous "+
 		"(fill these cells yourself, or correct the names in the table)", filled.Doubts)

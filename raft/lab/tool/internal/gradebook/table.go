@@ -66,6 +66,8 @@ type Filled struct {
 	// Kept and Replaced list the students whose cell already held a different grade. The old grade is kept by default,
 	// and replaced with TableOptions.Overwrite.
 	Kept, Replaced []string
+	// Disagreements lists the students of Kept again, with both grades.
+	Disagreements []string
 
 	instructions  string // see upload
 	isAddedColumn bool   // the teacher has added the column to an export
@@ -172,6 +174,7 @@ func (f *Filled) fill(t *table, row int, m *Grade, overwrite bool) []edit {
 		f.Replaced = append(f.Replaced, both)
 	default:
 		f.Kept = append(f.Kept, both)
+		f.Disagreements = append(f.Disagreements, fmt.Sprintf("%s (%s, not %v)", t.describeRow(row), old, points))
 		return nil
 	}
 	return []edit{t.newEdit(row, points)}
