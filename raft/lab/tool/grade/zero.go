@@ -45,7 +45,11 @@ func (p *Points) defaultRemedy() string {
 	if p.Course == nil {
 		return "grade it with -course, which runs your own tests on it"
 	}
-	return "read the submission, which may rely on its own version of one of your files, and " + enterGrade
+	remedy := "read the submission, which may rely on its own version of one of your files, and " + enterGrade
+	if p.Course.BuildError != "" { // the cause may be a typo in the teacher's own tests
+		return "correct the compile error in the course's folder, and grade again; if that does not help, " + remedy
+	}
+	return remedy
 }
 
 func (t *Test) isUntested() bool { return t.Untested != "" }

@@ -246,3 +246,12 @@ func TestTestThatTheCourseSkipsCostsNoPoints(t *testing.T) {
 		t.Errorf("%+v", test)
 	}
 }
+
+func TestRemedyNamesACourseThatDoesNotCompile(t *testing.T) {
+	for buildError, want := range map[string]bool{"": false, "test_test.go:133: undefined: three": true} {
+		p := &Points{Course: &Course{BuildError: buildError}}
+		if remedy := p.defaultRemedy(); strings.Contains(remedy, "course's folder") != want {
+			t.Errorf("with the error %q: %s", buildError, remedy)
+		}
+	}
+}
