@@ -211,6 +211,16 @@ func TestFrozenLabLetsAnotherTabSave(t *testing.T) {
 		};
 		dispatchEvent(new Event("blur"));
 	})(IDBObjectStore.prototype.get)`
+	frozen.eval(`((transaction) => {
+		window.begunWhileFrozen = 0;
+		let isFrozen = false;
+		for (const type of ["freeze", "resume"])
+			addEventListener(type, () => (isFrozen = type === "freeze"), { capture: true });
+		IDBDatabase.prototype.transaction = function (...args) {
+			if (isFrozen) begunWhileFrozen++;
+			return transaction.apply(this, args);
+		};
+	})(IDBDatabase.prototype.transaction)`, nil)
 	for _, moment := range []string{"idle", "saving"} {
 		if moment == "saving" {
 			frozen.eval(holdNextTransaction, nil)
@@ -224,6 +234,12 @@ func TestFrozenLabLetsAnotherTabSave(t *testing.T) {
 		frozen.lifecycle(page.SetWebLifecycleStateStateActive)
 		frozen.front()
 		frozen.waitWord(moment + "2")
+		// Chromium aborts such a transaction after a minute, so the saves above may only have been late.
+		var begun int
+		frozen.eval("begunWhileFrozen", &begun)
+		if begun > 0 {
+			t.Fatalf("the frozen tab began %d transactions", begun)
+		}
 	}
 }
 
