@@ -212,4 +212,7 @@ func TestSlipsOfTheFingerCostNoAnswers(t *testing.T) {
 	if contains(shown, "time is up") || contains(shown, "no more answers") || !contains(shown, "Discard this paper") {
 		t.Errorf("the page says %q", shown)
 	}
+	ann.answerDialogs(false)
+	ann.clickText(".actions button", "Discard this paper")
+	waitTrue(t, ann, "a question", spreadTimeout, `window.asked?.includes("Delete your answers")`)
 }

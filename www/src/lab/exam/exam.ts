@@ -250,7 +250,9 @@ class Exam {
     }
     if (hasLeftClass(this.exam)) {
       const text = "You have left the class. Join it again to go on with this quiz, or to see its solutions.";
-      const discard = button("Discard this paper", () => void this.#loadNewExam());
+      const discard = button("Discard this paper", () => {
+        if (confirm("Delete your answers to this quiz from this browser?")) void this.#loadNewExam();
+      });
       return [h("p", { class: "handed-in", tabindex: -1 }, text), discard];
     }
     const again = button("New questions", () => void this.#loadNewExam(), { class: last ? "primary" : "" });
