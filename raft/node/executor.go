@@ -50,7 +50,7 @@ func (inline) handleBlock(time.Duration, wire.Frame)      {}
 func (inline) withMachine(done func(Result, error)) func(Result, error) { return done }
 
 func (n inline) propose(command []byte, deadline time.Duration, done func(Result, error)) {
-	command = slices.Clone(command) // the log keeps it
+	command = n.commands.clone(command) // the log keeps it
 	n.submit(&proposal.Proposal[proposer]{Command: command, Deadline: deadline, Client: proposer{done: done}})
 }
 
