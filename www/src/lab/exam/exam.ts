@@ -161,10 +161,13 @@ class Exam {
     this.#side.querySelector<HTMLElement>(isOpen(this.exam) ? "h2" : ".sum, .handed-in")?.focus();
   }
 
+  get #unanswered(): number {
+    return this.exam.given.filter((one) => one === null).length;
+  }
+
   #handIn(): void {
-    const open = this.exam.given.filter((one) => one === null).length;
-    const warning = `You have not answered ${count(open, "question")}. Hand in anyway? That is final.`;
-    if (this.exam.test !== "" && open > 0 && !confirm(warning)) return;
+    const warning = `You have not answered ${count(this.#unanswered, "question")}. Hand in anyway? That is final.`;
+    if (this.exam.test !== "" && this.#unanswered > 0 && !confirm(warning)) return;
     this.#show(handIn(this.exam));
     this.#showOutcome();
   }
@@ -237,7 +240,7 @@ class Exam {
       class: last || (given[this.#index] === null && !done) ? "" : "primary",
     });
     next.disabled = last; // it keeps its place, or one tap too many would press another button
-    const open = given.filter((one) => one === null).length;
+    const open = this.#unanswered;
     if (!done) {
       const label = test === "" ? "Show all solutions" : "Hand in";
       const finish = button(label, () => this.#handIn(), { class: open === 0 ? "finish primary" : "finish" });
