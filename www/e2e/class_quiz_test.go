@@ -47,6 +47,17 @@ func secondClick(find string) string {
 	return find + `.dispatchEvent(new MouseEvent("click", { detail: 2, bubbles: true }))`
 }
 
+// tapRepeatedly clicks several times on the place of an element, whatever is there after the first click.
+func (tb *tab) tapRepeatedly(selector, text string, taps int) {
+	tb.t.Helper()
+	var place point
+	tb.eval(`((box) => ({ x: box.x + box.width / 2, y: box.y + box.height / 2 }))(`+
+		firstWithText(selector, text)+`.getBoundingClientRect())`, &place)
+	for range taps {
+		tb.clickAt(place)
+	}
+}
+
 // answerDialogs makes the page's confirm() return an answer, and record its question in window.asked.
 func (tb *tab) answerDialogs(answer bool) {
 	tb.t.Helper()
@@ -75,7 +86,7 @@ func TestQuizSurvivesSecondTabs(t *testing.T) {
 	ann.answerQuiz(1, 1)
 	again := phone.open(s.url + "lab/exam/#new")
 	again.answerQuiz(2, 8)
-	again.clickText(".actions button", "Hand in")
+	again.tapRepeatedly(".actions button", "Hand in", 2)
 	waitText(t, ann, ".handed-in", "Handed in", spreadTimeout)
 	bob.answerQuiz(1, 2)
 	waitMarks(t, teacher, "Ann 8 of 8", "Bob 2 of 8 so far")
@@ -187,13 +198,13 @@ func TestSlipsOfTheFingerCostNoAnswers(t *testing.T) {
 	for _, size := range [][2]int64{{1366, 657}, {1920, 1080}, {844, 390}, {360, 640}, {390, 844}} {
 		ann.view(size[0], size[1], "light")
 		ann.clickText(".steps button", "1")
-		var next point
-		ann.eval(`((box) => ({ x: box.x + box.width / 2, y: box.y + box.height / 2 }))(`+
-			firstWithText(".side .actions button", "Next")+`.getBoundingClientRect())`, &next)
-		for range 9 {
-			ann.clickAt(next)
-		}
+		ann.tapRepeatedly(".side .actions button", "Next", 9)
 		waitText(t, ann, ".steps [aria-current]", "8", spreadTimeout)
+	}
+	var scrolled float64
+	ann.eval(`(scrollTo(0, 0), document.querySelector(".finish").focus(), scrollY)`, &scrolled)
+	if scrolled != 0 {
+		t.Errorf("the focus on Hand in has scrolled the question away, by %v pixels", scrolled)
 	}
 
 	ann.answerDialogs(false)
