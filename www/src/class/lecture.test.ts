@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { countedInstead, hasUnsentAnswers, isOpen, isOver, resultOf } from "../lab/exam/paper";
+import { countedInstead, hasOtherPaper, hasUnsentAnswers, isOpen, isOver, resultOf } from "../lab/exam/paper";
 import { noteWork } from "../ui/progress";
 import type { Activities } from "./activities";
 import { maxQuizzes } from "./facts";
@@ -108,6 +108,31 @@ test("tabs share a paper, while a second device gets a blank one and learns whic
   laptop.handIn();
   await teach(end);
   assert.deepEqual(teacher.marks, ["Ann: 7"]);
+});
+
+test("worse answers on a second device lower no mark, and the row has both", async () => {
+  const { lecture, teacher, teach, ann } = classOf("Ann");
+  await teach(start);
+  ann.answer(3);
+  const laptop = new StudentTab(lecture, ann.identity);
+  await teach(extend);
+  const warned = () => [ann, laptop].map((one) => one.run(() => hasOtherPaper(one.paper!)));
+  assert.deepEqual(warned(), [false, true]);
+  laptop.answer(4, 1);
+  await teach(end);
+  assert.deepEqual(warned(), [true, true]);
+  assert.deepEqual(teacher.marks, ["Ann: 3"]);
+  assert.deepEqual(Object.values(teacher.room.people[0]!.results)[0]!.otherMarks, ["0 of 8"]);
+});
+
+test("a merge with a row that has more answers, but worse ones, lowers no mark", async () => {
+  const { teacher, teach, ann, bob } = classOf("Ann", "Ann");
+  await teach(start);
+  await teach(({ room }) => room.mergeRows(bob.identity.id, ann.identity.id));
+  ann.answer(3);
+  bob.answer(4, 1);
+  await teach(end);
+  assert.deepEqual(teacher.marks, ["Ann: 3"]);
 });
 
 test("ending a quiz starts none, and a second tab neither doubles nor reopens it", async () => {
@@ -262,7 +287,7 @@ for (const [what, stale] of Object.entries({
     await teach(start);
     const report = async (given: (number | null)[], done: boolean) => {
       await lecture.wait(1000);
-      const result = { ...resultOf({ ...ann.paper!, given, done }), at: undefined };
+      const result = { ...resultOf({ ...ann.paper!, given, done }), at: undefined, paper: undefined };
       ann.send({ told: { exam: [ann.run(Date.now), JSON.stringify(result)] } });
       lecture.deliverAll();
       return teacher.marks;

@@ -9,12 +9,17 @@ import type { Facts } from "./state";
 
 const noon = 1.8e12;
 
-/** Returns a paper such as "+-..!": a correct answer, a wrong one, two open questions, and handed in. */
-function paper(text: string, at: number): Facts {
+/**
+ * Returns a paper such as "+-..!": a correct answer, a wrong one, two open questions, and handed in. A digit in front
+ * identifies the paper, which a page of an earlier version does not do.
+ */
+function paper(written: string, at: number): Facts {
+  const [, id, text] = /^(\d?)(.*)/.exec(written) as unknown as [string, string, string];
   const kinds = [..."abcd"];
   const right = Object.fromEntries(kinds.map((kind, i) => [kind, text[i] === "+"]));
   const open = kinds.filter((_, i) => text[i] === ".");
-  return { ".exam 1": [at, JSON.stringify({ test: "1", done: text.endsWith("!"), right, open })] };
+  const result = { test: "1", done: text.endsWith("!"), right, open, ...(id && { paper: Number(id) }) };
+  return { ".exam 1": [at, JSON.stringify(result)] };
 }
 
 function marksOf(papers: readonly Facts[]): string {
@@ -26,10 +31,14 @@ for (const [claim, history, marks] of [
   ["a blank paper replaces nothing", "+++. ....", "3 of 4"],
   ["a student may change an answer", "++.. +-..", "1 of 4"],
   ["the first paper that is handed in is final", "+---! ++++!", "1 of 4, 4 of 4"],
-  ["that holds with open questions, too", "+...! +++. ++++", "1 of 4"],
+  ["that holds with open questions, too", "+...! +++. ++++", "1 of 4, 4 of 4"],
   ["handing in an emptier paper lowers no mark", "+++. +...!", "3 of 4, 1 of 4"],
   ["the fuller paper can then be finished", "+++. +...! ++++ +++-!", "3 of 4, 1 of 4"],
-  ["a better paper that is handed in beats a fuller one", "+--- +++.!", "3 of 4"],
+  ["a better paper that is handed in beats a fuller one", "+--- +++.!", "3 of 4, 1 of 4"],
+  ["a fuller paper that is worse lowers no mark", "1++.. 2--.. 2---.", "2 of 4, 0 of 4"],
+  ["each paper counts as it stands at the end", "1+++. 2++.. 1+--.", "2 of 4, 1 of 4"],
+  ["a worse paper is final once it is handed in", "1++.. 2---. 2---.!", "0 of 4, 2 of 4"],
+  ["an emptier hand-in does not displace the best paper", "1++.. 2---- 3+...!", "2 of 4, 1 of 4, 0 of 4"],
 ] as const) {
   test(`${claim}, in any order of arrival`, () => {
     const papers = history.split(" ").map((text, i) => paper(text, noon + i));
@@ -52,7 +61,7 @@ test("merging is commutative, associative and idempotent for each kind of key", 
   const pick = <T>(...all: T[]): T => all[Math.floor(chance() * all.length)]!;
   const time = () => pick(1, noon, noon + 1, noon + 2, noon + 3);
   const draw = (): Facts => ({
-    ...paper([1, 2, 3, 4].map(() => pick("+", "-", ".")).join("") + pick("", "!"), time()),
+    ...paper(pick("", "1", "2") + [1, 2, 3, 4].map(() => pick("+", "-", ".")).join("") + pick("", "!"), time()),
     exam: [time(), JSON.stringify({ at: pick(1, 2), ends: pick(3, 4), ended: pick(true, false, undefined) })],
     exams: [time(), pick("1", "2 3", "1 4")],
     "part E": [time(), pick("", "9", "23")],

@@ -1,8 +1,9 @@
 // Decides which of a student's papers counts in a quiz. There are several if the student has used several devices, and
 // their versions arrive in any order.
 //
-// The first paper that was handed in counts. If there is none, the fullest one counts. There is one exception: a paper
-// that was handed in when another already had more answers does not lower the mark.
+// The first paper that was handed in counts. If there is none, the best one counts, as it stands after its latest
+// answer. There is one exception: a paper that was handed in when another already had more answers does not lower the
+// mark.
 //
 // These rules are no ranking of single papers, so the winner alone would depend on the order of the merges. A record
 // therefore keeps what a later merge can need. It is the JSON of the Result that counts, which earlier versions can
@@ -16,15 +17,16 @@ type Paper = Result & { at: number };
 interface History {
   /** reached[n] is the earliest time at which a paper had more than n answers. */
   reached: number[];
-  /** The first papers that were handed in, and the fullest one, except for the paper that counts. */
+  /** The first papers that were handed in, and the best ones, except for the paper that counts. */
   others: Paper[];
 }
 
 const maxHandedIn = 3;
+const maxBest = 3;
 const maxAnswers = 20;
 /** The maximum lengths of the JSON of a paper, and of a record. */
 const maxPaperLength = 1100;
-export const maxRecordLength = (maxHandedIn + 2) * maxPaperLength;
+export const maxRecordLength = (maxHandedIn + maxBest + 1) * maxPaperLength;
 
 /** A page that has not heard the teacher's clock yet counts its timestamps from 1, so they are below this. */
 const minDate = 1e6;
@@ -42,20 +44,27 @@ export function mergeRecords(...facts: Fact[]): string {
   const records = facts.map(readRecord);
   const byJson = new Map(records.flatMap(({ papers }) => papers).map((paper) => [JSON.stringify(paper), paper]));
   const papers = [...byJson.values()].sort(fullestFirst);
-  const [fullest] = papers;
-  if (!fullest) return "";
-  const reached = Array.from({ length: Math.min(countAnswers(fullest), maxAnswers) }, (_, n) =>
+  const ranking = latestVersions(papers).sort((a, b) => countCorrect(b) - countCorrect(a));
+  const [best] = ranking;
+  if (!best) return "";
+  const mostAnswers = Math.max(...papers.map(countAnswers), ...records.map((record) => record.reached.length));
+  const reached = Array.from({ length: Math.min(mostAnswers, maxAnswers) }, (_, n) =>
     Math.min(
       ...records.map((record) => record.reached[n] ?? unknownTime),
       ...papers.filter((paper) => countAnswers(paper) > n).map(dateOf),
     ),
   );
   const lowersMark = (paper: Paper) =>
-    (reached[countAnswers(paper)] ?? Infinity) <= dateOf(paper) && countCorrect(paper) < countCorrect(fullest);
+    (reached[countAnswers(paper)] ?? Infinity) <= dateOf(paper) && countCorrect(paper) < countCorrect(best);
   const handedIn = papers.filter(isHandedIn).sort(earliestFirst).slice(0, maxHandedIn);
-  const counted = handedIn.find((paper) => !lowersMark(paper)) ?? fullest;
-  const others = [...new Set([...handedIn, fullest])].filter((paper) => paper !== counted);
+  const counted = handedIn.find((paper) => !lowersMark(paper)) ?? best;
+  const others = [...new Set([...handedIn, ...ranking.slice(0, maxBest)])].filter((paper) => paper !== counted);
   return JSON.stringify({ ...counted, reached, others } satisfies Paper & History);
+}
+
+/** Returns one version of each paper, given all versions with the fullest first. A paper never loses an answer. */
+function latestVersions(versions: readonly Paper[]): Paper[] {
+  return versions.filter((version) => version === versions.find(({ paper }) => paper === version.paper));
 }
 
 /** Parses an untrusted record. The paper that counts comes first. */

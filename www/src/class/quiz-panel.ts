@@ -104,6 +104,6 @@ function rows(taken: readonly { name: string; result: CountedResult }[], running
 function markCell(result: CountedResult, running: boolean): HTMLElement {
   const cell = h("td", {}, markOf(result));
   if (!result.done) cell.append(running ? " so far" : h("small", {}, " not submitted"));
-  for (const mark of result.otherMarks) cell.append(h("small", {}, ` also handed in ${mark}`));
+  for (const mark of result.otherMarks) cell.append(h("small", {}, ` another paper has ${mark}`));
   return cell;
 }

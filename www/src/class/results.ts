@@ -2,7 +2,7 @@
 // under a key for that quiz, such as ".exam 1800000000000". A quiz is identified by its start time.
 
 import { readTest } from "../lab/exam/quiz";
-import { isHandedIn, markOf, readResult, type Result } from "../lab/exam/result";
+import { countAnswers, markOf, readResult, type Result } from "../lab/exam/result";
 import { merge, getValue, readQuizzes, resultPrefix } from "./facts";
 import { readRecord } from "./papers";
 import type { ClassState, Fact, Facts } from "./state";
@@ -20,7 +20,7 @@ export function quizOfKey(key: string): string {
   return key.slice(resultPrefix.length);
 }
 
-/** The paper that counts, and the differing marks of the other papers that the student has handed in. */
+/** The paper that counts, and the differing marks of the student's other papers. */
 export type CountedResult = Result & { otherMarks: string[] };
 
 /** The board reads all records many times in each redraw, and few of them change. */
@@ -41,7 +41,7 @@ export function resultsOf(facts: Facts): Record<string, CountedResult> {
 function countedResult(record: Fact): CountedResult | undefined {
   const [counted, ...others] = readRecord(record).papers;
   if (!counted) return undefined;
-  const marks = new Set(others.filter(isHandedIn).map(markOf));
+  const marks = new Set(others.filter((other) => countAnswers(other) > 0).map(markOf));
   marks.delete(markOf(counted));
   return { ...counted, otherMarks: [...marks] };
 }

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { countCorrect, isHandedIn, readResult, type Result } from "../../lab/exam/result";
+import { countAnswers, countCorrect, isHandedIn, readResult, type Result } from "../../lab/exam/result";
 import { noteLab, noteLesson, progress } from "../../ui/progress";
 import { progressCsv, studentsOf, type Student } from "../board";
 import { quizzesOf } from "../results";
@@ -27,7 +27,7 @@ interface Board {
 const boardOf = (tab: TeacherTab): Board => tab.run(({ room }) => ({ quizzes: room.quizzes, people: room.people }));
 const countsOf = (row: Student) => [row.lessons.length, row.tests.length, row.serviceTests["E"] ?? 0];
 
-/** All answers in these histories are correct, so an emptier paper has a lower mark. */
+/** Nobody changes an answer in these histories, so only a paper that is handed in may lower a mark. */
 function assertNothingIsLost(before: Board, after: Board): void {
   for (const quiz of before.quizzes) assert.ok(after.quizzes.includes(quiz), "a quiz has vanished");
   for (const old of before.people) {
@@ -40,21 +40,22 @@ function assertNothingIsLost(before: Board, after: Board): void {
     for (const [quiz, was] of Object.entries(old.results)) {
       const is: Result | undefined = row.results[quiz];
       assert.ok(is, "a paper has vanished");
-      const wasHandedInBefore = isHandedIn(is) && is.at! <= was.at!;
-      assert.ok(countCorrect(is) >= countCorrect(was) || wasHandedInBefore, "a mark has gone down");
+      const isFinal = isHandedIn(is) && (is.at! <= was.at! || countAnswers(is) >= countAnswers(was));
+      assert.ok(countCorrect(is) >= countCorrect(was) || isFinal, "a mark has gone down");
     }
   }
 }
 
 /** Returns the mark of a teacher who has seen each version of a student's papers at the moment it was written. */
 function expectedMark(versions: readonly Result[]): number {
-  let mark = 0;
+  const best = Math.max(0, ...versions.map(countCorrect));
+  let mostAnswers = 0;
   for (const version of [...versions].sort((a, b) => a.at! - b.at!)) {
-    if (countCorrect(version) < mark) continue;
-    mark = countCorrect(version);
-    if (isHandedIn(version)) break;
+    const isFinal = countAnswers(version) >= mostAnswers || countCorrect(version) === best;
+    if (isHandedIn(version) && isFinal) return countCorrect(version);
+    mostAnswers = Math.max(mostAnswers, countAnswers(version));
   }
-  return mark;
+  return best;
 }
 
 class History {
@@ -65,6 +66,8 @@ class History {
   readonly versions: (Result & { id: string })[] = [];
   readonly serviceTests = new Map<string, number>();
   #boards = new Map<TeacherTab, Board>();
+  /** The choice that a student makes on a device, by question. 0 is correct. */
+  #choices = new Map<Browser, number[]>();
 
   constructor(readonly chance: () => number) {
     const laptop = new Browser();
@@ -72,6 +75,11 @@ class History {
     for (const identity of identities.slice(0, 2)) {
       const phone = new Browser(this.#below(4 * day) - 2 * day);
       for (const browser of [phone, phone, new Browser()]) new StudentTab(this.lecture, identity, browser);
+    }
+    for (const { browser } of this.lecture.students) {
+      const skill = this.chance();
+      const choices = Array.from({ length: 8 }, () => (this.chance() < skill ? 0 : 1));
+      this.#choices.set(browser, choices);
     }
     this.files.push(this.lecture.teachers[0]!.saveFile());
   }
@@ -119,7 +127,8 @@ class History {
 
   #study(tab: StudentTab): void {
     const { id } = tab.identity;
-    const answer = () => tab.answerOne(this.#below(8));
+    const question = this.#below(8);
+    const answer = () => tab.answerOne(question, this.#choices.get(tab.browser)![question]);
     const action = this.#pick<() => unknown>([
       ...Array<() => void>(8).fill(answer),
       () => tab.handIn(),

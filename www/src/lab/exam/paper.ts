@@ -3,11 +3,12 @@
 // All tabs of a browser share one paper. Each change is made to the stored paper, and not to a tab's copy.
 
 import { membership } from "../../class/entry";
+import { readRecord } from "../../class/papers";
 import { forget, remember, remembered } from "../../client/web-storage";
 import { noteExam, progress } from "../../ui/progress";
 import type { Timeline } from "../../pictures/timeline";
 import { classTest, classTime, hasEnded, liveTest, timeLeft, type ClassTest } from "./quiz";
-import { countAnswers, isHandedIn, readResult, type Result } from "./result";
+import { countAnswers, readResult, type Result } from "./result";
 
 /** The JSON of exam.Question in raft/lab/harness/exam. */
 export interface Question {
@@ -31,6 +32,8 @@ export interface ExamState {
   done: boolean;
   /** See Result.at. */
   at?: number;
+  /** See Result.paper. */
+  id?: number;
 }
 
 const key = "tabraft.exam";
@@ -120,6 +123,7 @@ export function newExam(questions: Question[], own: boolean): ExamState {
     questions,
     given: questions.map(() => null),
     done: false,
+    id: crypto.getRandomValues(new Uint32Array(1))[0]!,
   };
 }
 
@@ -225,21 +229,38 @@ export function hasUnsentAnswers(): boolean {
 
 /** Returns the student's paper from another device, if the teacher counts it in place of this one. */
 export function countedInstead(paper: ExamState): Result | undefined {
-  const counted = readResult(membership().counted ?? "");
-  if (counted?.test !== paper.test) return undefined;
-  const own = resultOf(paper);
-  const isEqual = JSON.stringify([own.right, own.open]) === JSON.stringify([counted.right, counted.open]);
-  // Any other difference may be due to an answer that is still on its way.
-  return !isEqual && (isHandedIn(counted) || countAnswers(counted) > countAnswers(own)) ? counted : undefined;
+  const [counted] = teachersPapers();
+  return counted && isOtherPaper(counted, paper) ? counted : undefined;
+}
+
+/** Reports whether the teacher has this student's answers on another paper of the same quiz. */
+export function hasOtherPaper(paper: ExamState): boolean {
+  return teachersPapers().some((result) => isOtherPaper(result, paper));
+}
+
+/** Returns what the teacher has of this student in the latest quiz. The paper that counts comes first. */
+function teachersPapers(): Result[] {
+  return readRecord([0, membership().counted ?? ""]).papers;
+}
+
+function isOtherPaper(result: Result, { test, id }: ExamState): boolean {
+  return result.test === test && result.paper !== undefined && result.paper !== id && countAnswers(result) > 0;
 }
 
 export function forgetExam(): void {
   forget(key);
 }
 
-export function resultOf({ test, done, questions, given, at }: ExamState): Result {
+export function resultOf({ test, done, questions, given, at, id }: ExamState): Result {
   const isSubmitted = done && given.some((choice) => choice !== null);
   const right = Object.fromEntries(questions.map((question, i) => [question.kind, given[i] === question.right]));
   const open = questions.filter((_, i) => given[i] === null).map(({ kind }) => kind);
-  return { test, done: isSubmitted, right, ...(open.length > 0 && { open }), ...(at !== undefined && { at }) };
+  return {
+    test,
+    done: isSubmitted,
+    right,
+    ...(open.length > 0 && { open }),
+    ...(at !== undefined && { at }),
+    ...(id !== undefined && { paper: id }),
+  };
 }

@@ -1,9 +1,16 @@
 // What a student needs to know during a quiz, apart from the questions: the time, and what the teacher has received.
 
 import { h, say } from "../../ui/dom";
-import { count } from "../../ui/labels";
-import { countedInstead, hasLeftClass, hasUnsentAnswers, isOver, timeFor, type ExamState } from "./paper";
-import { countAnswers, isHandedIn, markOf } from "./result";
+import {
+  countedInstead,
+  hasLeftClass,
+  hasOtherPaper,
+  hasUnsentAnswers,
+  isOver,
+  timeFor,
+  type ExamState,
+} from "./paper";
+import { isHandedIn, markOf } from "./result";
 
 /** How long the teacher's confirmation may take before the student is warned, in milliseconds. */
 const confirmationTimeout = 1500;
@@ -53,9 +60,10 @@ function clockText(paper: ExamState): string {
 
 function elsewhereText(paper: ExamState): string {
   const other = countedInstead(paper);
-  if (!other) return "";
-  if (isOver(paper)) return `Your other paper counts, with ${markOf(other)} correct.`;
-  if (isHandedIn(other)) return "You have handed in another paper. That one counts.";
-  const answers = count(countAnswers(other), "answer");
-  return `Your other paper has ${answers}. It counts while this one has fewer.`;
+  if (isOver(paper)) return other ? `Your other paper counts, with ${markOf(other)} correct.` : "";
+  if (other && isHandedIn(other)) return "You have handed in another paper. That one counts.";
+  // To say which paper is better would give the solutions away.
+  return hasOtherPaper(paper) && !paper.done
+    ? "You have begun another paper. The better one counts, unless you hand one in."
+    : "";
 }

@@ -11,18 +11,21 @@ export interface Result {
   collected?: boolean;
   /** When the student last changed the paper, by the teacher's clock. Earlier versions do not say. */
   at?: number;
+  /** The same in all versions of a paper, and different on another device. Earlier versions do not say. */
+  paper?: number;
 }
 
 export function readResult(text: string): Result | undefined {
   if (text === "") return undefined; // the board asks for each row, and an exception is slow
   try {
-    const { test, done, right, open, collected, at } = JSON.parse(text) as Required<Result>;
+    const { test, done, right, open, collected, at, paper } = JSON.parse(text) as Required<Result>;
     return {
       test: String(test),
       done: done === true,
       right: Object.fromEntries(Object.entries(right).map(([kind, is]) => [kind, is === true])),
       ...(Array.isArray(open) && { open: open.map(String) }),
       ...(collected === true && { collected }),
+      ...(Number.isSafeInteger(paper) && { paper }),
       ...(Number.isSafeInteger(at) && { at }),
     };
   } catch {
