@@ -114,7 +114,7 @@ func TestQuizSurvivesSecondTabs(t *testing.T) {
 	teacher.clickText("dialog.student button", "Merge")
 	waitText(t, teacher, ".results", "1 of 1 submitted", spreadTimeout)
 	teacher.clickText("class-board tbody button", "")
-	teacher.clickText("dialog.student button", "Undo the merge of Bob")
+	teacher.clickText("dialog.student button", "Undo the merge of Bob and Ann")
 	waitMarks(t, teacher, "Ann 8 of 8", "Bob 2 of 8 not submitted")
 
 	teacher.clickText(".send", "Send everyone")

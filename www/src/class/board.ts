@@ -45,8 +45,8 @@ export interface Student {
   lab: boolean;
   /** The student's results, by quiz. */
   results: Record<string, CountedResult>;
-  /** The rows that the teacher has merged into this one. */
-  merged: { id: string; name: string }[];
+  /** The rows that the teacher has merged into this one, with the names that both have when they are apart. */
+  merged: { id: string; name: string; into: string }[];
 }
 
 /** A student who is disconnected for less than this many milliseconds is assumed to be loading a page. */
@@ -84,7 +84,8 @@ export function studentsOf(
     const connected = ids.filter((id) => present.has(id));
     const canCode = (connected.length > 0 ? connected : ids).some((id) => canWriteCode(people[id]!));
     const name = label(nameOf(row, facts), ids);
-    const merged = ids.filter((id) => id !== row).map((id) => ({ id, name: label(nameOf(id, people[id]!), [id]) }));
+    const ownName = (id: string) => label(nameOf(id, people[id]!), [id]);
+    const merged = ids.filter((id) => id !== row).map((id) => ({ id, name: ownName(id), into: ownName(row) }));
     return [{ student: { ...studentRow(row, facts, connected.length > 0, now, opened), name, merged }, canCode }];
   });
   const destination = destinationOf(said, now);

@@ -87,7 +87,7 @@ export class StudentDialog {
       h(
         "p",
         { class: "actions" },
-        button(`Undo the merge of ${row.name}`, () => closeAnd(() => room.separate(row.id))),
+        button(`Undo the merge of ${row.name} and ${row.into}`, () => closeAnd(() => room.separate(row.id))),
       ),
     );
     return [rename, merge, ...undo, remove];
