@@ -39,6 +39,7 @@ for (const [claim, history, marks] of [
   ["each paper counts as it stands at the end", "1+++. 2++.. 1+--.", "2 of 4, 1 of 4"],
   ["a worse paper is final once it is handed in", "1++.. 2---. 2---.!", "0 of 4, 2 of 4"],
   ["an emptier hand-in does not displace the best paper", "1++.. 2---- 3+...!", "2 of 4, 1 of 4, 0 of 4"],
+  ["nor does a full one that follows it", "1+++. 2+...! 3----!", "3 of 4, 1 of 4, 0 of 4"],
 ] as const) {
   test(`${claim}, in any order of arrival`, () => {
     const papers = history.split(" ").map((text, i) => paper(text, noon + i));

@@ -2,8 +2,8 @@
 // their versions arrive in any order.
 //
 // The first paper that was handed in counts. If there is none, the best one counts, as it stands after its latest
-// answer. There is one exception: a paper that was handed in when another already had more answers does not lower the
-// mark.
+// answer. There is one exception: if another paper already had more answers when the first was handed in, the best
+// one still counts.
 //
 // These rules are no ranking of single papers, so the winner alone would depend on the order of the merges. A record
 // therefore keeps what a later merge can need. It is the JSON of the Result that counts, which earlier versions can
@@ -57,7 +57,8 @@ export function mergeRecords(...facts: Fact[]): string {
   const lowersMark = (paper: Paper) =>
     (reached[countAnswers(paper)] ?? Infinity) <= dateOf(paper) && countCorrect(paper) < countCorrect(best);
   const handedIn = papers.filter(isHandedIn).sort(earliestFirst).slice(0, maxHandedIn);
-  const counted = handedIn.find((paper) => !lowersMark(paper)) ?? best;
+  const [first] = handedIn;
+  const counted = first && !lowersMark(first) ? first : best;
   const others = [...new Set([...handedIn, ...ranking.slice(0, maxBest)])].filter((paper) => paper !== counted);
   return JSON.stringify({ ...counted, reached, others } satisfies Paper & History);
 }

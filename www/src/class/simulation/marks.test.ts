@@ -51,8 +51,7 @@ function expectedMark(versions: readonly Result[]): number {
   const best = Math.max(0, ...versions.map(countCorrect));
   let mostAnswers = 0;
   for (const version of [...versions].sort((a, b) => a.at! - b.at!)) {
-    const isFinal = countAnswers(version) >= mostAnswers || countCorrect(version) === best;
-    if (isHandedIn(version) && isFinal) return countCorrect(version);
+    if (isHandedIn(version)) return countAnswers(version) >= mostAnswers ? countCorrect(version) : best;
     mostAnswers = Math.max(mostAnswers, countAnswers(version));
   }
   return best;
