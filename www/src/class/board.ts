@@ -9,7 +9,7 @@ import { destinationOf } from "./member";
 import { normalizeName } from "./names";
 import { unknownText } from "./question";
 import { sessionGap } from "./roster";
-import { countCorrect, resultsOf, quizTime, type CountedResult, type Result } from "./results";
+import { bestResultsOf, countCorrect, quizTime, type CountedResult, type Result } from "./results";
 import { rowOf } from "./stored-class";
 import type { ClassState, Facts } from "./state";
 
@@ -86,7 +86,9 @@ export function studentsOf(
     const name = label(nameOf(row, facts), ids);
     const ownName = (id: string) => label(nameOf(id, people[id]!), [id]);
     const merged = ids.filter((id) => id !== row).map((id) => ({ id, name: ownName(id), into: ownName(row) }));
-    return [{ student: { ...studentRow(row, facts, connected.length > 0, now, opened), name, merged }, canCode }];
+    const results = bestResultsOf(ids.map((id) => people[id]!));
+    const student = { ...studentRow(row, facts, connected.length > 0, now, opened), name, merged, results };
+    return [{ student, canCode }];
   });
   const destination = destinationOf(said, now);
   const isClassInLab = destination ? isInLab(destination) : isMostlyInLab(all.map(({ student }) => student));
@@ -124,7 +126,7 @@ function studentRow(
   present: boolean,
   now: number,
   opened: number,
-): Omit<Student, "name" | "merged" | "lacksLaptop"> {
+): Omit<Student, "name" | "merged" | "results" | "lacksLaptop"> {
   const of = (kind: string) =>
     Object.keys(facts)
       .filter((key) => key.startsWith(`${kind} `) && getValue(facts, key) === "done")
@@ -157,7 +159,6 @@ function studentRow(
     guesses: numbersOf(facts, "guess "),
     laptop: getValue(facts, "laptop") === "yes",
     lab: getValue(facts, "lab") === "ready",
-    results: resultsOf(facts),
   };
 }
 

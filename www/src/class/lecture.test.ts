@@ -46,6 +46,7 @@ const extend = (activities: Activities) => activities.extendQuiz();
 const end = (activities: Activities) => activities.endQuiz();
 const stateOf = (tab: StudentTab) =>
   tab.run(({ paper }) => (isOver(paper!) ? "solutions" : isOpen(paper!) ? "open" : "closed"));
+const otherMarks = ({ room }: TeacherTab) => room.people[0]!.results[room.quizzes[0]!]!.otherMarks;
 const projected = (tab: TeacherTab) => tab.run(({ activities }) => activities.projectorState("", ""));
 
 test("a phone's clock only closes its paper, which an extension reopens", async () => {
@@ -121,19 +122,24 @@ test("worse answers on a second device lower no mark, and the row has both", asy
   laptop.answer(4, 1);
   await teach(end);
   assert.deepEqual(warned(), [true, true]);
-  assert.deepEqual(teacher.marks, ["Ann: 3"]);
-  assert.deepEqual(Object.values(teacher.room.people[0]!.results)[0]!.otherMarks, ["0 of 8"]);
+  assert.deepEqual([teacher.marks, otherMarks(teacher)], [["Ann: 3"], ["0 of 8"]]);
 });
 
-test("a merge with a row that has more answers, but worse ones, lowers no mark", async () => {
-  const { teacher, teach, ann, bob } = classOf("Ann", "Ann");
-  await teach(start);
-  await teach(({ room }) => room.mergeRows(bob.identity.id, ann.identity.id));
-  ann.answer(3);
-  bob.answer(4, 1);
-  await teach(end);
-  assert.deepEqual(teacher.marks, ["Ann: 3"]);
-});
+for (const handingIn of [[], [0], [1], [0, 1], [1, 0]]) {
+  test(`a merge of two rows lowers no mark, with the papers [${handingIn.join()}] handed in`, async () => {
+    const { lecture, teacher, teach, students, ann, bob } = classOf("Ann", "Ann");
+    await teach(start);
+    ann.answer(3);
+    bob.answer(8, 1);
+    for (const index of handingIn) {
+      await lecture.wait(1000);
+      students[index]!.handIn();
+    }
+    await teach(end);
+    await teach(({ room }) => room.mergeRows(bob.identity.id, ann.identity.id));
+    assert.deepEqual([teacher.marks, otherMarks(teacher)], [["Ann: 3"], ["0 of 8"]]);
+  });
+}
 
 test("ending a quiz starts none, and a second tab neither doubles nor reopens it", async () => {
   const { lecture, teacher, teach, ann } = classOf("Ann");

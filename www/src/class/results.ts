@@ -2,7 +2,7 @@
 // under a key for that quiz, such as ".exam 1800000000000". A quiz is identified by its start time.
 
 import { readTest } from "../lab/exam/quiz";
-import { countAnswers, markOf, readResult, type Result } from "../lab/exam/result";
+import { countAnswers, countCorrect, markOf, readResult, type Result } from "../lab/exam/result";
 import { merge, getValue, readQuizzes, resultPrefix } from "./facts";
 import { readRecord } from "./papers";
 import type { ClassState, Fact, Facts } from "./state";
@@ -38,10 +38,30 @@ export function resultsOf(facts: Facts): Record<string, CountedResult> {
   return results;
 }
 
+/** Returns the results of merged rows. The best mark counts, so that a merge lowers none. */
+export function bestResultsOf(rows: readonly Facts[]): Record<string, CountedResult> {
+  const best: Record<string, CountedResult> = {};
+  for (const [quiz, result] of rows.flatMap((facts) => Object.entries(resultsOf(facts)))) {
+    const known = best[quiz];
+    best[quiz] = known ? betterOf(known, result) : result;
+  }
+  return best;
+}
+
+function betterOf(a: CountedResult, b: CountedResult): CountedResult {
+  const lead =
+    countCorrect(a) - countCorrect(b) || Number(a.done) - Number(b.done) || countAnswers(a) - countAnswers(b);
+  const [better, worse] = lead >= 0 ? [a, b] : [b, a];
+  return withOthers(better, [worse], [...a.otherMarks, ...b.otherMarks]);
+}
+
 function countedResult(record: Fact): CountedResult | undefined {
   const [counted, ...others] = readRecord(record).papers;
-  if (!counted) return undefined;
-  const marks = new Set(others.filter((other) => countAnswers(other) > 0).map(markOf));
+  return counted && withOthers(counted, others);
+}
+
+function withOthers(counted: Result, others: readonly Result[], knownMarks: readonly string[] = []): CountedResult {
+  const marks = new Set([...others.filter((other) => countAnswers(other) > 0).map(markOf), ...knownMarks]);
   marks.delete(markOf(counted));
   return { ...counted, otherMarks: [...marks] };
 }
