@@ -212,7 +212,7 @@ func TestSlipsOfTheFingerCostNoAnswers(t *testing.T) {
 	waitTrue(t, ann, "a question", spreadTimeout, `window.asked?.includes("not answered 7 questions")`)
 	teacher.answerDialogs(false)
 	pressInClass(t, teacher, "End the quiz")
-	waitTrue(t, teacher, "a question", spreadTimeout, `window.asked?.includes("1 unfinished paper")`)
+	waitTrue(t, teacher, "a question", spreadTimeout, `window.asked?.includes("1 student still writing")`)
 	ann.answerQuiz(8, 8)
 	waitMarks(t, teacher, "Ann 2 of 8 so far")
 

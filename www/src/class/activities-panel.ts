@@ -101,7 +101,7 @@ export class ActivitiesPanel {
   #confirmEnd(): void {
     const { room, quiz, timeLeft } = this.#activities;
     const writing = room.people.filter(({ here, results }) => here && !results[String(quiz?.at)]?.done).length;
-    const warning = `End the quiz early? That collects ${count(writing, "unfinished paper")} and shows the solutions.`;
+    const warning = `End the quiz early, with ${count(writing, "student")} still writing? That shows the solutions.`;
     if (timeLeft > 0 && writing > 0 && !confirm(warning)) return;
     this.#activities.endQuiz();
     this.#title.focus(); // the button disappears
