@@ -227,3 +227,24 @@ func TestSlipsOfTheFingerCostNoAnswers(t *testing.T) {
 	ann.clickText(".actions button", "Discard this paper")
 	waitTrue(t, ann, "a question", spreadTimeout, `window.asked?.includes("Delete your answers")`)
 }
+
+func TestHandingInASecondPaperAsksFirst(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	desk := startBrowser(t, browserOptions{})
+	teacher, link := desk.openClass(startServer(t).url)
+	ann := enterName(desk.openAs(strings.Replace(link, "/learn/", "/lab/exam/", 1)), "Ann")
+	waitRows(t, teacher, "Ann")
+	pressInClass(t, teacher, "Start a 10-minute quiz")
+	ann.answerQuiz(1, 2)
+	waitMarks(t, teacher, "Ann 2 of 8 so far")
+
+	ann.front()
+	ann.leaveBy(`localStorage.removeItem("tabraft.exam"), location.reload()`) // like a second device
+	waitText(t, ann, ".elsewhere", "another paper", loadTimeout)
+	ann.answerQuiz(1, 8)
+	ann.answerDialogs(false)
+	ann.clickText(".actions button", "Hand in")
+	waitTrue(t, ann, "a question", spreadTimeout, `window.asked?.includes("may replace your other one")`)
+	waitMarks(t, teacher, "Ann 8 of 8 so far another paper has 2 of 8")
+}

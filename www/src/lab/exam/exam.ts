@@ -20,6 +20,7 @@ import {
   chooseForSeat,
   handIn,
   hasLeftClass,
+  hasOtherPaper,
   isOpen,
   isOver,
   isSamePaper,
@@ -166,8 +167,11 @@ class Exam {
   }
 
   #handIn(): void {
-    const warning = `You have not answered ${count(this.#unanswered, "question")}. Hand in anyway? That is final.`;
-    if (this.exam.test !== "" && this.#unanswered > 0 && !confirm(warning)) return;
+    const warnings: string[] = [];
+    if (this.#unanswered > 0) warnings.push(`You have not answered ${count(this.#unanswered, "question")}.`);
+    if (hasOtherPaper(this.exam)) warnings.push("This paper may replace your other one, even if that is better.");
+    const mustAsk = this.exam.test !== "" && warnings.length > 0;
+    if (mustAsk && !confirm(`${warnings.join(" ")} Hand in anyway? That is final.`)) return;
     this.#show(handIn(this.exam));
     this.#showOutcome();
   }
