@@ -258,7 +258,8 @@ class Exam {
     if (hasLeftClass(this.exam)) {
       const text = "You have left the class. Join it again to go on with this quiz, or to see its solutions.";
       const discard = button("Discard this paper", () => {
-        if (confirm("Delete your answers to this quiz from this browser?")) void this.#loadNewExam();
+        const warning = "Delete your answers to this quiz? Any that have not reached your teacher are then lost.";
+        if (confirm(warning)) void this.#loadNewExam();
       });
       return [h("p", { class: "handed-in", tabindex: -1 }, text), discard];
     }
