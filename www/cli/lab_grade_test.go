@@ -298,7 +298,10 @@ func TestPlanSuggestsALineThatChoosesForTheClass(t *testing.T) {
 
 func TestAutograderUsesTheCPUsThatItsLabNeeds(t *testing.T) {
 	needLinuxProgram(t)
-	for example, cpus := range map[string]string{"6.5840": "1", "kvraft": "1", "kvraft1": "1", "shardkv1": "2"} {
+	for example, cpus := range map[string]string{
+		"6.5840": "1", "COS-418": "1", "raftkv": "1", "kvsrv": "1", "kvsrv1": "1", "kvraft1": "1", "shardkv": "1",
+		"kvraft": "2", "shardkv1": "2",
+	} {
 		dir, to := t.TempDir(), t.TempDir()
 		lab(t, "grade", "-example", example, dir)
 		_, out, errs := lab(t, "grade", "-time", "40m", "-gradescope", to, dir)

@@ -44,6 +44,8 @@ func (p *Points) slowRun(t *Test) time.Duration {
 	switch {
 	case p.Service == course.Shards, p.Service == course.ShardKV:
 		return 22 * time.Second
+	case p.Service == course.KVRaft:
+		return 13 * time.Second
 	case p.Service != "":
 		return 8 * time.Second
 	case strings.Contains(t.ID, "Churn"), strings.Contains(t.ID, "Figure8Unreliable"):
