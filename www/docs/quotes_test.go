@@ -68,7 +68,8 @@ func TestREADMEQuotesTheManualsFigures(t *testing.T) {
 		{"of which # vote", limits, "| Voters | # |"},
 		{"Edge #, Firefox #, Safari #", "operate/troubleshooting.md", "Edge #, Firefox #, Safari #"},
 		{"| Commit latency*| # ms | # ms", benchmarks, "| Commit latency on the leader*| # /*ms |*| # /*ms |"},
-		{"closing the leader | # ms", benchmarks, "| Tab closed |*|\n| The same in new tabs | # ms |"},
+		{"closing the leader | # ms; # to # ms", benchmarks,
+			"| Tab closed |*|*|\n| The same in new tabs | # ms | # to # ms |"},
 		{"timeout of # to # ms", benchmarks, "timeout of # to # ms"},
 		{"# in flight | #/s | #/s", benchmarks, "| 1 |*|*|*|*|\n| # |*|*| # | # |"},
 	} {
