@@ -229,7 +229,7 @@ func TestReleasedDirectoriesAndBackupOpen(t *testing.T) {
 	tier.Long(t)
 	releases := []string{
 		"027124a", "2fa023a", "c78f291", "ffe65fcf", "7aa63890", "f66aaab1", "dc6af88b", "3d486661", "98e5dd52",
-		"d99a9cbd", "c99b65aa",
+		"d99a9cbd", "c99b65aa", "68cfe4d4",
 	}
 	for _, release := range releases {
 		t.Run(release, func(t *testing.T) { openRelease(t, filepath.Join("testdata", release)) })

@@ -235,7 +235,7 @@ func (r *testRun) runGroups(groups []group, name string) error {
 }
 
 // untaggedRelease is the commit of the last release that was made before releases had tags.
-const untaggedRelease = "c99b65aa"
+const untaggedRelease = "68cfe4d4"
 
 // lastRelease returns the highest release that was made from an ancestor of this commit, which is the benchmarks'
 // baseline. A release's tag is on no branch, but its parent is.

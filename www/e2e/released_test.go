@@ -21,6 +21,7 @@ func TestReleasedRooms(t *testing.T) {
 	rooms := map[release]struct{ numbered, other int }{
 		"8f2d2fd": {300, 0}, "eb58020": {320, 0}, "7aa63890": {320, 3}, "f66aaab1": {320, 3}, "dc6af88b": {320, 3},
 		"3d486661": {320, 3}, "98e5dd52": {320, 3}, "d99a9cbd": {320, 3}, "c99b65aa": {320, 3},
+		"68cfe4d4": {320, 3},
 	}
 	for release, keys := range rooms {
 		t.Run(string(release), func(t *testing.T) {
@@ -72,7 +73,7 @@ func TestReleasedLab(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	for _, r := range []release{
-		"eb58020", "7aa63890", "f66aaab1", "dc6af88b", "3d486661", "98e5dd52", "d99a9cbd", "c99b65aa",
+		"eb58020", "7aa63890", "f66aaab1", "dc6af88b", "3d486661", "98e5dd52", "d99a9cbd", "c99b65aa", "68cfe4d4",
 	} {
 		t.Run(string(r), func(t *testing.T) { checkReleasedLab(t, r) })
 	}
@@ -156,7 +157,9 @@ func TestReleasedLinks(t *testing.T) {
 func TestReleasedClass(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	for _, r := range []release{"7aa63890", "f66aaab1", "dc6af88b", "3d486661", "98e5dd52", "d99a9cbd", "c99b65aa"} {
+	for _, r := range []release{
+		"7aa63890", "f66aaab1", "dc6af88b", "3d486661", "98e5dd52", "d99a9cbd", "c99b65aa", "68cfe4d4",
+	} {
 		t.Run(string(r), func(t *testing.T) { checkReleasedClass(t, r) })
 	}
 }

@@ -185,7 +185,8 @@ func TestManualShowsTheTickets(t *testing.T) {
 // The directories and databases are those of released versions, after all three servers were killed.
 func TestReleasedTicketsResumeWithoutARebuild(t *testing.T) {
 	tier.Lab(t)
-	for _, release := range []string{"f66aaab1", "dc6af88b", "3d486661", "98e5dd52", "d99a9cbd", "c99b65aa"} {
+	releases := []string{"f66aaab1", "dc6af88b", "3d486661", "98e5dd52", "d99a9cbd", "c99b65aa", "68cfe4d4"}
+	for _, release := range releases {
 		t.Run(release, func(t *testing.T) { resumeTickets(t, release) })
 	}
 }
