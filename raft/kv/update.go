@@ -97,18 +97,31 @@ type owner struct {
 }
 
 // Owned returns the keys that have an owner and begin with prefix, in the order in which they were
-// written.
+// written. It visits only the keys with the prefix or, if that is empty, only those that have an owner.
 func (m *Map) Owned(prefix string) []Owned {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	var out []Owned
-	for key, o := range m.owners {
-		if strings.HasPrefix(key, prefix) {
+	if prefix == "" {
+		out = slices.Grow(out, len(m.owners))
+		for key, o := range m.owners {
 			out = append(out, Owned{key, o.name, o.since})
 		}
+	} else {
+		for e := range m.values.from(prefix) {
+			if !strings.HasPrefix(e.Key, prefix) {
+				break
+			}
+			if o, isOwned := m.owners[e.Key]; isOwned {
+				out = append(out, Owned{e.Key, o.name, o.since})
+			}
+		}
 	}
-	slices.SortStableFunc(out, func(a, b Owned) int {
-		return cmp.Or(cmp.Compare(a.Since, b.Since), strings.Compare(a.Key, b.Key))
+	slices.SortFunc(out, func(a, b Owned) int {
+		if a.Since != b.Since {
+			return cmp.Compare(a.Since, b.Since)
+		}
+		return strings.Compare(a.Key, b.Key)
 	})
 	return out
 }

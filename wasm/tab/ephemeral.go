@@ -133,7 +133,7 @@ func (p *ephemeralKeys) check() {
 	owned := p.inc.machine.Owned("")
 	st := p.inc.node.Status()
 	now := p.inc.s.slowClock.Now()
-	again := p.updateLocks(now, st)
+	again := p.updateLocks(now, st, owned)
 	if st.Role == raft.Leader && len(owned) > 0 {
 		again = p.expireOwners(now, owned) || again
 	} else {

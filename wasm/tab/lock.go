@@ -2,8 +2,8 @@ package tab
 
 import (
 	"context"
-	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"tabraft/raft"
@@ -20,13 +20,16 @@ import (
 // Lock is a server's request for a distributed lock: an entry in the lock's FIFO queue, which is kept in the key-value
 // store.
 type Lock struct {
-	inc       *incarnation
-	name, key string
+	inc *incarnation
+	key string
 	// held is closed when this server acquires the lock. lost is closed when it loses the lock or its queue entry.
 	held, lost chan struct{}
-	fence      uint64
-	isLost     bool        // lost is closed
-	lease      *time.Timer // releases the lock unless the lease is renewed; nil without a lease
+	// behind is closed when another entry has been found ahead of this one.
+	behind   chan struct{}
+	fence    uint64
+	isLost   bool        // lost is closed
+	isBehind bool        // behind is closed
+	lease    *time.Timer // releases the lock unless the lease is renewed; nil without a lease
 }
 
 // Lock requests a lock. It waits until the queue entry is committed, not until the lock is held.
@@ -53,8 +56,8 @@ func (s *Server) LockFunc(name string, done func(*Lock, *node.Failure)) {
 		return
 	}
 	ticket := inc.ephemeral.self + strconv.FormatUint(inc.tickets.Add(1), 16)
-	l := &Lock{inc: inc, name: name, key: kv.LockKey(name, ticket), held: make(chan struct{}),
-		lost: make(chan struct{})}
+	l := &Lock{inc: inc, key: kv.LockKey(name, ticket), held: make(chan struct{}),
+		lost: make(chan struct{}), behind: make(chan struct{})}
 	l.enqueue(false, done)
 }
 
@@ -173,22 +176,29 @@ func lostPlace() *node.Failure {
 // waitUntilFirst is Wait without the confirmation.
 func (l *Lock) waitUntilFirst(ctx context.Context, timeout time.Duration) (fence uint64, err error) {
 	var late <-chan time.Time
+	var behind <-chan struct{}
 	switch {
-	case timeout == 0 && !l.isFirst():
-		late = time.After(0)
+	case timeout == 0:
+		behind = l.behind
 	case timeout > 0:
 		late = time.After(timeout)
 	}
 	select {
 	case <-l.held:
-		return l.fence, nil
 	case <-l.lost:
+		return 0, lostPlace()
 	case <-ctx.Done():
+		return 0, lostPlace()
 	case <-late:
+	case <-behind:
+	}
+	select {
+	case <-l.held:
+		return l.fence, nil
+	default:
 		l.Unlock()
 		return 0, newFailure(CodeTaken, "another page has the lock")
 	}
-	return 0, lostPlace()
 }
 
 // Forever is the timeout that never expires.
@@ -201,13 +211,6 @@ func LockTimeout(ms *float64) time.Duration {
 		return Forever
 	}
 	return time.Duration(min(max(*ms, 0), most)) * time.Millisecond
-}
-
-// isFirst reports whether l is first in the lock's queue. The local copy of the key-value store suffices, because it
-// contains l's queue entry and therefore all earlier entries.
-func (l *Lock) isFirst() bool {
-	queue := l.inc.machine.LockQueue(l.name)
-	return len(queue) > 0 && queue[0].Key == l.key
 }
 
 // findLock returns the lock with the given key, or nil if it was unlocked.
@@ -262,8 +265,9 @@ func (p *ephemeralKeys) add(l *Lock) {
 	p.checkSoon()
 }
 
-// updateLocks marks locks as held or lost. It reports whether any remain to be checked again.
-func (p *ephemeralKeys) updateLocks(now time.Duration, st node.Status) (again bool) {
+// updateLocks marks locks as held or lost, given all ephemeral keys in the order of their entries. It reports whether
+// any locks remain to be checked again.
+func (p *ephemeralKeys) updateLocks(now time.Duration, st node.Status, owned []kv.Owned) (again bool) {
 	switch {
 	case st.Leader != raft.None:
 		p.leaderlessSince = 0
@@ -276,18 +280,20 @@ func (p *ephemeralKeys) updateLocks(now time.Duration, st node.Status) (again bo
 	doubt := p.leaderlessSince > 0 && now-p.leaderlessSince >= lockDoubtAfter || p.checkedAt > 0 &&
 		now-p.checkedAt >= lockDoubtAfter
 	p.checkedAt = now
+	places := p.placesOfLocks(owned)
 	for _, l := range p.locks {
 		if l.isLost {
 			continue
 		}
-		queue := p.inc.machine.LockQueue(l.name)
-		index := slices.IndexFunc(queue, func(o kv.Owned) bool { return o.Key == l.key })
-		switch {
-		case index < 0 || doubt && l.fence > 0:
+		switch place, isQueued := places[l]; {
+		case !isQueued || doubt && l.fence > 0:
 			l.lose()
-		case index == 0 && l.fence == 0 && !doubt:
-			l.fence = queue[0].Since
+		case place.isFirst && l.fence == 0 && !doubt:
+			l.fence = place.since
 			close(l.held)
+		case !place.isFirst && !l.isBehind:
+			l.isBehind = true
+			close(l.behind)
 		}
 		again = again || !l.isLost
 	}
@@ -295,4 +301,24 @@ func (p *ephemeralKeys) updateLocks(now time.Duration, st node.Status) (again bo
 		p.checkedAt = 0
 	}
 	return again
+}
+
+// queuePlace describes a lock's entry in its queue. since is the entry's log index.
+type queuePlace struct {
+	since   uint64
+	isFirst bool
+}
+
+// placesOfLocks finds this server's locks in their queues. It makes a single pass over the ephemeral keys, because it
+// runs at every handover. The local copy of the store suffices: if it has an entry, it has all earlier ones.
+func (p *ephemeralKeys) placesOfLocks(owned []kv.Owned) map[*Lock]queuePlace {
+	places, hasFirst := make(map[*Lock]queuePlace, len(p.locks)), map[string]bool{}
+	for _, o := range owned {
+		queue := o.Key[:strings.LastIndexByte(o.Key, 0)+1] // a lock's key without its ticket
+		if l := p.locks[o.Key]; l != nil {
+			places[l] = queuePlace{since: o.Since, isFirst: !hasFirst[queue]}
+		}
+		hasFirst[queue] = true
+	}
+	return places
 }
