@@ -115,7 +115,8 @@ func TestLimits(t *testing.T) {
 		{update(nil, Write{}), ErrEmptyKey, "empty"},
 		{update(nil, Write{Key: "a", Owned: true}), ErrMalformed, "without an owner"},
 		{update(nil, Write{Key: "a", Value: value + "v"}), ErrValueTooLarge, "value of 65537"},
-		{update([]Check{{Key: "a", Value: value}}, Write{Key: "a", Value: value}, Write{Key: "b", Value: value}), ErrUpdateTooLarge, "too much for one update"},
+		{update([]Check{{Key: "a", Value: value}}, Write{Key: "a", Value: value}, Write{Key: "b", Value: value}),
+			ErrUpdateTooLarge, "it has 196629, counting 6 extra for each key"},
 	} {
 		b, err := c.command.AppendTo([]byte("x"))
 		if !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.text) || string(b) != "x" {

@@ -222,7 +222,7 @@ func (b *Batch) check(owner string) error {
 		last = w.Key
 	}
 	if n := b.size(); n > MaxUpdate-64-MaxOwner {
-		return fmt.Errorf("kv: %w", ErrUpdateTooLarge)
+		return fmt.Errorf("kv: %w; it has %d, counting %d extra for each key", ErrUpdateTooLarge, n, batchOverhead)
 	}
 	return nil
 }
@@ -237,14 +237,16 @@ func checkKey(key, last string) error {
 	return checkText("key", key, MaxKey, ErrKeyTooLarge)
 }
 
+// batchOverhead bounds the bytes that each check or write needs for two lengths and a kind.
+const batchOverhead = 6
+
 // size returns an upper bound for the length of the encoded batch.
 func (b *Batch) size() (n int) {
-	const each = 6 // bytes per check or write, for two lengths and a kind
 	for _, k := range b.Checks {
-		n += each + len(k.Key) + len(k.Value)
+		n += batchOverhead + len(k.Key) + len(k.Value)
 	}
 	for _, w := range b.Writes {
-		n += each + len(w.Key) + len(w.Value)
+		n += batchOverhead + len(w.Key) + len(w.Value)
 	}
 	return n
 }
