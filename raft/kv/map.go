@@ -16,6 +16,10 @@ const MaxMap = 64 << 20
 // so this text must never change.
 const Full = "the map is full"
 
+// Backlog is the Value of a Refused result when the session has reached MaxSessionResults. That passes once the client
+// has received its results. Like Full, this text must never change.
+const Backlog = "the session's unanswered results are too large"
+
 // entryOverhead is added to the size of each key and value. That is about the memory that an entry
 // takes. Otherwise a map could have millions of short entries.
 const entryOverhead = 64
@@ -91,7 +95,7 @@ func (m *Map) apply(index uint64, command []byte) Result {
 		m.noteRepeat(index)
 		return r
 	}
-	r := refused("the session's unanswered results are too large")
+	r := refused(Backlog)
 	if s.bytes < MaxSessionResults {
 		r = m.run(index, &c)
 	}

@@ -17,7 +17,7 @@ const (
 	CodeNoLeader = "no-leader"
 	// A leader received the command but did not answer within 5 s (longer on a slow network). Executed at most once.
 	CodeUncertain = "uncertain"
-	// Too many commands are pending (backpressure). Not executed.
+	// Too many commands, or too large results, are pending (backpressure). Not executed.
 	CodeOverloaded = "overloaded"
 	// The key-value store is full, or a machine's state would be too large. Not executed.
 	CodeRefused = "refused"

@@ -190,7 +190,11 @@ func (q *commands) result(session uint64, res node.Result) (Result, *node.Failur
 			"this server's session expired; the command may have been executed or not")
 	}
 	why := is.Value
-	if why == kv.Full {
+	switch why {
+	case kv.Backlog:
+		return Result{}, newFailure(CodeOverloaded,
+			"the results of this page's unanswered commands are too large; try again when they have been answered")
+	case kv.Full:
 		why += fmt.Sprintf(": it holds %d MiB. Delete some keys first", kv.MaxMap>>20)
 	}
 	return Result{}, newFailure(CodeRefused, why)

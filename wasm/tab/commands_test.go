@@ -306,3 +306,35 @@ func TestFailureNamesSlowNetwork(t *testing.T) {
 		}
 	})
 }
+
+// A delete returns the old value, and the store remembers a session's results until its client has them.
+func TestBacklogOfResultsIsOverloadAndPasses(t *testing.T) {
+	inRoom(t, func(t *testing.T, w *world) {
+		leader := w.awaitLeader(w.cluster(2)...)
+		keys := make([]string, 2*kv.MaxSessionResults/kv.MaxValue)
+		for i := range keys {
+			keys[i] = fmt.Sprint("photo/", i)
+			leader.must(put(keys[i], strings.Repeat("x", kv.MaxValue)))
+		}
+		var replies []<-chan reply
+		for _, key := range keys {
+			replies = append(replies, leader.submit(kv.Command{Op: kv.Delete, Key: key}))
+		}
+		var left []string
+		for i, key := range keys {
+			switch r := w.awaitReply(replies[i]); {
+			case r.err == nil:
+			case r.err.Code == CodeOverloaded:
+				left = append(left, key)
+			default:
+				t.Fatalf("deleting %s: %s: %s", key, r.err.Code, r.err.Message)
+			}
+		}
+		if len(left) == 0 || len(leader.Map().Entries()) != len(left) {
+			t.Fatalf("%d deletions were overloaded, and %d keys are left", len(left), len(leader.Map().Entries()))
+		}
+		for _, key := range left {
+			leader.must(kv.Command{Op: kv.Delete, Key: key})
+		}
+	})
+}
