@@ -124,6 +124,17 @@ func (inc *incarnation) execute(c kv.Command, done func(Result, *node.Failure)) 
 
 // get reads a key, without a log entry.
 func (inc *incarnation) get(key string, done func(Result, *node.Failure)) {
+	inc.ownerChecks.after(func(failed *node.Failure) {
+		if failed != nil {
+			done(Result{}, failed)
+			return
+		}
+		inc.read(key, done)
+	})
+}
+
+// read looks a key up after a ReadIndex round.
+func (inc *incarnation) read(key string, done func(Result, *node.Failure)) {
 	inc.node.ReadFunc(0, func(read node.ReadResult, err error) {
 		if err != nil {
 			done(Result{}, nodeFailure(err))

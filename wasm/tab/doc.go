@@ -21,6 +21,7 @@
 //	ephemeral.go, presence.go, lock.go         ephemeral keys and locks
 //	store.go, store_js.go, store_native.go     persistent state; migrate_v2.go reads old directories
 //	open_js.go, extras.go, memory_js.go        starting servers in a page
+//	takeover.go                                reads while another tab may have taken the server over
 //	controls.go, room.go, force_cluster.go     administration: membership, key rotation, disaster recovery
 //	history.go, conflict.go, choose.go,
 //	read_history.go                            a room with several histories

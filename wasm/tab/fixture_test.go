@@ -54,6 +54,8 @@ type world struct {
 	settings view.Settings
 	// extras is Config.Extras of the servers that are started next.
 	extras *Extras
+	// checkOwner is Config.CheckOwner of the servers that are started next.
+	checkOwner func() error
 	// recordsElections is Config.RecordsElections of the servers that are started next.
 	recordsElections bool
 	// browser connects the tabs of one browser. It is nil if each tab has its own browser.
@@ -190,8 +192,8 @@ func (w *world) start(kind signaling.Kind, home Store) *testServer {
 		Observer: func(e view.Event) { s.observe(home.ID(), e) }, Device: w.device,
 		WantsMessages: func() bool { return true }, Seed: w.nextRandom(),
 		Settings: w.settings, Extras: w.extras, Ended: s.ended, isOld: w.isOld, smallRoom: w.smallRoom,
-		RecordsElections: w.recordsElections,
-		version:          w.version, network: network, Ephemeral: w.ephemeral,
+		RecordsElections: w.recordsElections, CheckOwner: w.checkOwner,
+		version: w.version, network: network, Ephemeral: w.ephemeral,
 	})
 	s.Server = server
 	w.mu.Lock()

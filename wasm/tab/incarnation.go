@@ -32,6 +32,7 @@ type incarnation struct {
 	telemetry   *telemetry
 	commands    commands
 	queue       commandQueue
+	ownerChecks ownerChecks
 	ephemeral   ephemeralKeys
 	tickets     atomic.Uint64 // makes the keys of lock queue entries unique
 	link        string        // the value of linkKey that followLink last saw
@@ -73,7 +74,7 @@ func (s *Server) newIncarnation(number int) (*incarnation, error) {
 		MayOvertake: wire.MayOvertake, SmallRoom: cmp.Or(s.cfg.smallRoom, smallRoom), Rand: newRand(),
 	})
 	inc.machine.OnWrite(func(key string) { inc.written = append(inc.written, key) })
-	inc.search.inc = inc
+	inc.search.inc, inc.ownerChecks.inc = inc, inc
 	if s.cfg.RecordsElections {
 		inc.trace = &electionTrace{inc: inc, connected: map[raft.ID]bool{}}
 	}

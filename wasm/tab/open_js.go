@@ -170,7 +170,7 @@ func (p *Page) openOwn(d *disk.Disk, c Config, observer func(view.Event)) (*Serv
 	}
 	c.Store, c.LastOpened, c.Observer, c.WantsMessages = store, store.lastOpened, observer, p.WantsMessages
 	c.Quorum, c.LocalNetworkDenied = p.Quorum, p.watchLocalNetwork()
-	c.RecordsElections = p.RecordsElections
+	c.RecordsElections, c.CheckOwner = p.RecordsElections, store.ownerCheck()
 	c.Ephemeral, c.EphemeralChanged = p.Ephemeral, func(key string, held *HeldKey) {
 		p.Request("ephemeral", map[string]any{"key": key, "held": held})
 	}
@@ -206,7 +206,7 @@ func (p *Page) OpenExtra() *Server {
 		p.Request("over", nil)
 		return nil
 	}
-	c.Store = store
+	c.Store, c.CheckOwner = store, store.ownerCheck()
 	c.Ended = func(why error) {
 		go func() {
 			if others, _ := store.otherServers(); errors.Is(why, ErrForcedNewCluster) && len(others) > 0 {

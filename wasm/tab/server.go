@@ -23,6 +23,9 @@ type Config struct {
 	Kind   signaling.Kind
 	Store  Store
 	Clock  node.Clock // real time, even in slow motion
+	// CheckOwner is set if another tab can take the Store over while this server runs. It fails if that has happened
+	// before the call, and it blocks on storage. See takeover.go.
+	CheckOwner func() error
 	// Device identifies the browser whose storage holds the server. raft.None means that the server counts as a
 	// separate device.
 	Device raft.ID

@@ -200,6 +200,14 @@ func serversInRoom(d *disk.Disk, room string) (ids []raft.ID, err error) {
 	return ids, err
 }
 
+// ownerCheck returns Config.CheckOwner. It is nil for a log in files, which the browser locks.
+func (h *browserStore) ownerCheck() func() error {
+	if records, ok := h.records.Store.(interface{ CheckOwner() error }); ok {
+		return records.CheckOwner
+	}
+	return nil
+}
+
 func (h *browserStore) Begin(failed func(error)) (node.Storage, error) {
 	storage, err := h.logStore.Begin(failed)
 	if err == nil {

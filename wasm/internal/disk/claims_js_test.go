@@ -1,10 +1,12 @@
 package disk
 
 import (
+	"runtime"
 	"syscall/js"
 	"testing"
 
 	"tabraft/raft"
+	"tabraft/raft/node/wal"
 	"tabraft/wasm/internal/browser"
 )
 
@@ -93,4 +95,42 @@ func TestTabWithoutALockLosesNoSavedData(t *testing.T) {
 		t.Errorf("the new tab has %+v, %v", stored, err)
 	}
 	want(t, save(l, entry(2, "late")), ErrTaken)
+}
+
+func TestCheckOwnerTellsOwnRecordsFromAnotherTabs(t *testing.T) {
+	record := append(make([]byte, wal.RecordHeader), 'x')
+	for name, goOn := range map[string]func(wal.Store) error{
+		"takeover": func(wal.Store) error { return nil },
+		"append":   func(heir wal.Store) error { return heir.Append(record) },
+		"replace":  func(heir wal.Store) error { return heir.Replace(record) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			first, second := inIndexedDB(t)
+			load := func(d *Disk) *records {
+				store := take(t, d, id)
+				ok(t, store.Load(func([]byte) error { return nil }))
+				return store.(*records)
+			}
+			old := load(first)
+			checkDuring := func(write func([]byte) error) error {
+				wrote := make(chan error, 1)
+				go func() { wrote <- write(record) }()
+				for old.written == nil && len(wrote) == 0 {
+					runtime.Gosched()
+				}
+				defer func() { <-wrote }()
+				return old.CheckOwner()
+			}
+			ok(t, old.CheckOwner())
+			ok(t, checkDuring(old.Append))
+			ok(t, checkDuring(old.Replace))
+
+			mute(first)
+			heir := load(second)
+			ok(t, goOn(heir))
+			want(t, old.CheckOwner(), ErrTaken)
+			want(t, checkDuring(old.Append), ErrTaken)
+			ok(t, heir.CheckOwner())
+		})
+	}
 }

@@ -13,8 +13,9 @@
 //
 // Otherwise the records are in IndexedDB, under consecutive numbers, and are never overwritten. A tab takes a server
 // over by adding the next number. This fences off the previous tab in case that tab was only suspended: a save requires
-// that the tab's last record is still the last one. So its next save fails, and the tab rejoins as a new server. To
-// make this rare, a tab first asks which servers are running (claims_js.go).
+// that the tab's last record is still the last one. So its next save fails, and the tab rejoins as a new server. A read
+// meets the same fence in records.CheckOwner. To make takeovers rare, a tab first asks which servers are running
+// (claims_js.go).
 //
 // A page can also run the servers of closed tabs, each in a Worker with its own Disk. The Worker keeps such an extra
 // server until a tab requests it (extras_js.go).

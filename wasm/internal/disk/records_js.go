@@ -22,6 +22,8 @@ type records struct {
 	// readOnly keeps Load from taking the server over. Nothing may be appended then.
 	readOnly bool
 	unlock   func() // releases the lock of lockServer; nil unless the server was taken
+	// written is closed when the write that is under way has ended. It is nil between writes.
+	written chan struct{}
 }
 
 // readOnlyTimeout replaces busyTimeout for a read-only Load, so that a suspended tab does not hold up the others.
@@ -171,6 +173,11 @@ func (r *records) Replace(record []byte) error {
 // write adds a record, without a timeout. It fails with ErrTaken if another tab has taken the server over. Then either
 // the record's number exists, or that tab's Replace has deleted the previous record.
 func (r *records) write(record []byte, then func(store js.Value)) error {
+	r.written = make(chan struct{})
+	defer func() {
+		close(r.written)
+		r.written = nil
+	}()
 	err := r.run(func(t *tx) {
 		t.limit.Stop()
 		store := t.store(storeRecords)
@@ -187,6 +194,37 @@ func (r *records) write(record []byte, then func(store js.Value)) error {
 		r.next++
 	}
 	return err
+}
+
+// CheckOwner fails with ErrTaken if another tab has taken the server over before the call. It writes nothing, and may
+// be called during a write.
+func (r *records) CheckOwner() error {
+	if r.disk.broken != nil {
+		return r.disk.broken
+	}
+	if r.own == nil {
+		return ErrClosed
+	}
+	written, last := r.written, 0
+	later := js.Global().Get("IDBKeyRange").Call("bound", key(r.id, r.next), key(r.id, math.MaxInt))
+	err := r.own.runInMode("readonly", storeRecords, func(t *tx) {
+		// Two keys suffice, because only the first can be that of this tab's own write.
+		t.then(t.store(storeRecords).Call("getAllKeys", later, 2), func(keys js.Value) {
+			if n := keys.Length(); n > 0 {
+				last = keys.Index(n - 1).Index(1).Int()
+			}
+		})
+	})
+	if err != nil {
+		return err
+	}
+	if written != nil {
+		<-written // its transaction came first, so only its event can be outstanding
+	}
+	if last >= r.next {
+		return ErrTaken
+	}
+	return nil
 }
 
 // HasSpace implements wal.Store.

@@ -33,7 +33,10 @@ type tx struct {
 // run opens a transaction over one object store or an array of them, given by name, and lets body issue the first
 // requests. It waits until the transaction is durable or aborted. A transaction that does not start in time is aborted
 // with ErrBusy, although in rare cases it has still taken effect.
-func (d *Disk) run(stores any, body func(t *tx)) error {
+func (d *Disk) run(stores any, body func(t *tx)) error { return d.runInMode("readwrite", stores, body) }
+
+// runInMode is like run, in the mode "readwrite" or "readonly".
+func (d *Disk) runInMode(mode string, stores any, body func(t *tx)) error {
 	if d.broken != nil {
 		return d.broken
 	}
@@ -44,7 +47,7 @@ func (d *Disk) run(stores any, body func(t *tx)) error {
 	defer t.limit.Stop()
 	outcome := make(chan error, 1)
 	err := try(func() {
-		t.value = d.value.Call("transaction", stores, "readwrite", map[string]any{"durability": "strict"})
+		t.value = d.value.Call("transaction", stores, mode, map[string]any{"durability": "strict"})
 	})
 	if err != nil {
 		return err
