@@ -24,19 +24,26 @@ import (
 func TestLibraryKeepsItsGuarantees(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	runLibraryWorkload(t, 1, false)
+	runLibraryWorkload(t, librarySetting{seed: 1})
 }
 
 func TestLibraryUnderRandomFaults(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
 	for i := range uint64(librarySeeds()) {
-		seed, withFirefox := tier.Seed(t)+i, i%10 == 0
-		t.Run(fmt.Sprintf("seed=%d,firefox=%v", seed, withFirefox), func(t *testing.T) {
+		seed := tier.Seed(t) + i
+		s := librarySetting{seed: seed, withFirefox: i%10 == 0, onIndexedDB: seed%2 == 0}
+		t.Run(fmt.Sprintf("seed=%d,firefox=%v,indexeddb=%v", seed, s.withFirefox, s.onIndexedDB), func(t *testing.T) {
 			t.Parallel()
-			runLibraryWorkload(t, seed, withFirefox)
+			runLibraryWorkload(t, s)
 		})
 	}
+}
+
+type librarySetting struct {
+	seed        uint64
+	withFirefox bool // for one of the devices
+	onIndexedDB bool // in Chromium too, which adds takeovers to the faults
 }
 
 // librarySeeds returns ROUNDS, or by default one seed for each kind of quorum.
@@ -121,34 +128,50 @@ var libraryFaults = []libraryFault{
 	}},
 }
 
-func runLibraryWorkload(t *testing.T, seed uint64, withFirefox bool) {
+// takeoverFaults need logs in IndexedDB. The leader is the server that can answer reads by itself.
+var takeoverFaults = []libraryFault{
+	{"takeover", (*libraryRun).takeOver},
+	{"takeover of the leader instead", func(r *libraryRun, d *workloadDevice) {
+		leader := d.state().Leader
+		if i := slices.IndexFunc(r.devices, func(d *workloadDevice) bool { return d.state().ID == leader }); i >= 0 {
+			d = r.devices[i]
+		}
+		r.takeOver(d)
+	}},
+}
+
+func runLibraryWorkload(t *testing.T, s librarySetting) {
 	signaling, script := startServer(t), doctest.Read(t, "www/e2e/testdata/library/workload.js")
 	page := pageWith(t, func() string { return script })
 	acceptPages(signaling, page)
-	quorum := []string{"host", "fixed", "dynamic"}[seed%3]
-	r := &libraryRun{t: t, random: rand.New(rand.NewPCG(seed, 0)),
+	quorum := []string{"host", "fixed", "dynamic"}[s.seed%3]
+	r := &libraryRun{t: t, random: rand.New(rand.NewPCG(s.seed, 0)),
 		address: page + "?" + url.Values{"signal": {signaling.url}, "quorum": {quorum}}.Encode()}
-	for i := range 3 {
-		r.addDevice(withFirefox && i == 1)
+	chromium, faults := browserOptions{}, libraryFaults
+	if s.onIndexedDB {
+		chromium, faults = onIndexedDB, slices.Concat(libraryFaults, takeoverFaults)
 	}
-	for _, i := range r.random.Perm(len(libraryFaults)) {
+	for i := range 3 {
+		r.addDevice(s.withFirefox && i == 1, chromium)
+	}
+	for _, i := range r.random.Perm(len(faults)) {
 		time.Sleep(time.Duration(1000+r.random.IntN(2000)) * time.Millisecond)
 		d := r.devices[r.random.IntN(len(r.devices))]
-		t.Logf("%d: %s of visit %s", time.Now().UnixMilli(), libraryFaults[i].name, d.visit.Visit)
-		libraryFaults[i].inject(r, d)
+		t.Logf("%d: %s of visit %s", time.Now().UnixMilli(), faults[i].name, d.visit.Visit)
+		faults[i].inject(r, d)
 		r.awaitAvailable()
 	}
 	table := r.finish()
 	checkLibraryHistory(t, r.events, table)
 }
 
-func (r *libraryRun) addDevice(isFirefox bool) {
+func (r *libraryRun) addDevice(isFirefox bool, chromium browserOptions) {
 	d := &workloadDevice{}
 	if isFirefox {
 		f := startFirefox(r.t)
 		d.open = func(address string) workloadTab { return f.open(address) }
 	} else {
-		b := startBrowser(r.t, browserOptions{})
+		b := startBrowser(r.t, chromium)
 		d.open = func(address string) workloadTab { return b.open(address) }
 	}
 	r.devices = append(r.devices, d)
@@ -210,6 +233,29 @@ func (r *libraryRun) suspend(d *workloadDevice) {
 	must.Succeed(r.t, syscall.Kill(process, syscall.SIGSTOP))
 	time.Sleep(expiryTime)
 	must.Succeed(r.t, syscall.Kill(process, syscall.SIGCONT))
+}
+
+// takeOver suspends a page, and opens a second one on its device, which takes the server over and commits a transfer.
+// The first page then resumes, reads at once, and is closed. Firefox's driver cannot open a tab while a process is
+// stopped, so the first device stands in for it.
+func (r *libraryRun) takeOver(d *workloadDevice) {
+	if _, isFirefox := d.workloadTab.(*firefoxTab); isFirefox {
+		d = r.devices[0]
+	}
+	old := *d
+	id, process := old.state().ID, old.workloadTab.(*tab).pid()
+	old.eval("workload.auditOnResume()", nil)
+	must.Succeed(r.t, syscall.Kill(process, syscall.SIGSTOP))
+	resume := func() { _ = syscall.Kill(process, syscall.SIGCONT) } // a failure shows as a page that does not answer
+	// A page that was stopped within a transaction blocks the second one until it resumes.
+	blocked := time.AfterFunc(2*expiryTime, resume)
+	r.beginVisit(d, "")
+	waitTrue(r.t, d, "a transfer of the second page", recoverTimeout, "workload.transfer()")
+	r.t.Logf("visit %s has taken over from visit %s: %v", d.visit.Visit, old.visit.Visit,
+		blocked.Stop() && d.state().ID == id)
+	resume()
+	time.Sleep(3 * time.Second)
+	r.endVisit(&old, old.startClose)
 }
 
 // awaitAvailable waits until every device can write. One that was not connected during a rotation gets the new link.

@@ -68,13 +68,13 @@ let isRunning = true,
   avoidsTable = false;
 cluster.on("end", () => (hasLeft = true));
 
-/** Makes a call, and records it with the fields that it returns, or with the code of its failure. */
+/** Makes a call, and records it with the fields that it returns, or with the code of its failure. Returns that. */
 async function recordCall(kind, call, fields = {}) {
   if (!isRecording) return;
   const event = { kind, visit, began: Date.now(), code: "uncertain", ...fields }; // in case the page ends first
   events.push(event);
   const outcome = await call().catch((error) => ({ code: error.code ?? error.stack }));
-  Object.assign(event, { ended: Date.now(), code: "" }, outcome);
+  return Object.assign(event, { ended: Date.now(), code: "" }, outcome);
 }
 
 async function hold(name, { fence, update }, pick) {
@@ -288,6 +288,16 @@ window.workload = {
   unfinished,
   avoidTable: (avoids) => void (avoidsTable = avoids),
   stop: () => void (isRunning = false),
+  /** Makes the page read first when it resumes from a suspension, as from an overdue timer. */
+  auditOnResume() {
+    let ranAt = Date.now();
+    setInterval(() => {
+      if (Date.now() - ranAt > 4000) void audit();
+      ranAt = Date.now();
+    }, 10);
+  },
+  /** Resolves to whether a transfer has succeeded. */
+  transfer: async () => (await transfer(() => 0))?.code === "",
   /** Returns the events. The page then makes no further call that they would have to include. */
   takeEvents() {
     isRecording = false;
