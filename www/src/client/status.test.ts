@@ -46,7 +46,9 @@ const reasons: Record<string, string> = {
   "This invitation is damaged. Ask for it again, and copy all of it.": "stopped:link error:link",
   "This device was removed from the room.": "stopped:removed",
   "The browser cannot store this room. Free some space, allow this site to store data, and reload the page.":
-    "stopped:storage storage:full storage:denied storage:damaged storage:other storage:taken error:storage",
+    "storage:full storage:denied",
+  "The browser's storage has failed. Reload the page.":
+    "stopped:storage storage:damaged storage:other storage:taken error:storage",
   "The browser has closed this page's storage. Reload the page.": "storage:closed",
   "This site's data was deleted from the browser. Reload the page.": "storage:cleared",
   "This page no longer shows the same as the others. Reload it.": "error:diverged",
@@ -86,6 +88,13 @@ test("every state has its sentence, without the terms of Raft", () => {
 test("a stranger reads that an invitation is needed", () => {
   const error = Object.assign(failure("link", "no key"), { cause: noInvitation });
   assert.equal(stoppedStatus(error).reason, "You need an invitation to open this room.");
+});
+
+test("a join() that the storage has failed gets the sentence for that cause", () => {
+  for (const cause of ["full", "denied", "busy", "newer", "other"]) {
+    const error = Object.assign(failure("storage", "a server"), { cause });
+    assert.equal(stoppedStatus(error).reason, reasonFor(`storage:${cause}`));
+  }
 });
 
 test("a problem that may soon pass has no sentence", () => {

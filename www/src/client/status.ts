@@ -10,6 +10,8 @@ const discarded = "Somebody chose another version of this room. This device keep
 const withoutHost = "This room was continued without its host, whose changes may be missing here.";
 const needsInvitation = "You need an invitation to open this room.";
 const outdated = "This page is out of date. Reload it.";
+const cannotStore =
+  "The browser cannot store this room. Free some space, allow this site to store data, and reload the page.";
 const slowStorage = "The browser's storage is not responding. Close this site's other tabs.";
 
 // The sentences for everything that is not listed below. They must claim no cause.
@@ -25,14 +27,16 @@ const byCode: Record<string, string> = {
   outdated,
   removed: "This device was removed from the room.",
   "slow-storage": slowStorage,
-  storage: "The browser cannot store this room. Free some space, allow this site to store data, and reload the page.",
+  storage: "The browser's storage has failed. Reload the page.",
 };
 
-/** The sentences for the failures of storage that neither space nor a permission would cure. */
+/** The sentences for the failures of storage whose cause is known. Others may pass, as an UnknownError often does. */
 const byStorageCause: Record<string, string> = {
   busy: slowStorage,
   cleared: "This site's data was deleted from the browser. Reload the page.",
   closed: "The browser has closed this page's storage. Reload the page.",
+  denied: cannotStore,
+  full: cannotStore,
   newer: outdated,
 };
 
@@ -84,11 +88,17 @@ export function roomStatus(state: State | undefined, replaced: Kept | null = nul
 /** The `cause` of join()'s error in a browser that has no key for the room. */
 export const noInvitation = "no invitation";
 
+/** Explains the error that has stopped a server or a machine, or with which join() has failed. */
+function explainError({ code = "", cause }: Error & { code?: string }): string | undefined {
+  if (cause === noInvitation) return needsInvitation;
+  return (code === "storage" ? byStorageCause[String(cause)] : undefined) ?? byCode[code];
+}
+
 /** The fields that change when a server or a machine has stopped permanently, with the error if there is one. */
 export const stoppedStatus = (why?: Error & { code?: string }): Pick<RoomStatus, "waiting" | "stale" | "reason"> => ({
   waiting: { missing: [], helps: false },
   stale: true,
-  reason: why?.cause === noInvitation ? needsInvitation : (byCode[why?.code ?? ""] ?? hasStopped),
+  reason: (why && explainError(why)) ?? hasStopped,
 });
 
 /** Detects from a page's states that another history has taken the place of the one that it showed. */

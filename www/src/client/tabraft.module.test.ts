@@ -93,7 +93,11 @@ test("join() rejects if the storage hangs", async (t) => {
   const joining = joinWith(t, programResponse());
   for (let i = 0; i < 30; i++) await settled();
   IdleWorker.last.tell({ state: { role: "stopped", problem: "storage", storage: { cause: "busy" }, members: [] } });
-  const refused = assert.rejects(joining, { code: "storage", message: /stopped another tab of this site/ });
+  const refused = assert.rejects(joining, {
+    code: "storage",
+    cause: "busy",
+    message: /stopped another tab of this site/,
+  });
   t.mock.timers.tick(30_000);
   await settled();
   t.mock.timers.tick(2000); // leave() times out, too

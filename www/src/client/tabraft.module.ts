@@ -178,9 +178,10 @@ function waitUntilRunning(cluster: Tabraft, loading: Promise<unknown>, options: 
       clearTimeout(timer);
       for (const end of ends) end(); // the server may stop and start again later
     };
-    const refuse = (reason: string, code: string) => {
+    /** `cause` is that of a failure of the storage. */
+    const refuse = (reason: string, code: string, cause?: string) => {
       over();
-      const refused = () => reject(failure(code, reason));
+      const refused = () => reject(Object.assign(failure(code, reason), cause && { cause }));
       // Stop the server here, because the caller gets no handle with which to stop it.
       cluster.leave().then(refused, refused);
     };
@@ -195,14 +196,18 @@ function waitUntilRunning(cluster: Tabraft, loading: Promise<unknown>, options: 
           resolve(cluster);
         } else if (!willStart(state)) {
           const linkFault = options.key ? state.reason : hasNoKey(options.room);
-          refuse(state.problem === "link" ? explainBadLink(linkFault) : state.reason, state.problem);
+          refuse(
+            state.problem === "link" ? explainBadLink(linkFault) : state.reason,
+            state.problem,
+            state.storage.cause,
+          );
         }
       }),
     ];
     loading.then(
       () => {
         clearTimeout(timer);
-        timer = setTimeout(refuse, startTimeout, late, "storage");
+        timer = setTimeout(refuse, startTimeout, late, "storage", "busy");
       },
       () => {
         over();
