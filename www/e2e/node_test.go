@@ -30,7 +30,8 @@ func TestPackageInNode(t *testing.T) {
 	t.Parallel()
 	inNode(t, "--test", "--test-concurrency=3", nodeTests+"machine.test.js", nodeTests+"upgrade.test.js",
 		nodeTests+"presence.test.js", nodeTests+"property.test.js", nodeTests+"watch.test.js",
-		nodeTests+"quorum.test.js", nodeTests+"stale.test.js", "www/examples/snakes.test.js")
+		nodeTests+"quorum.test.js", nodeTests+"stale.test.js", nodeTests+"settled.test.js",
+		"www/examples/snakes.test.js")
 }
 
 // Jest's jsdom has neither of these globals, and a test must be able to import a component that never joins.

@@ -362,6 +362,11 @@ export class Client implements Tabraft {
     return this.#watches.isSettled;
   }
 
+  /** Returns the number of calls that the page has sent to its servers. */
+  callCount(): number {
+    return this.#requests.count;
+  }
+
   async leave(): Promise<void> {
     const message = "this page has left the cluster";
     this.#left.abort(failure("stopped", message));

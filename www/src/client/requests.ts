@@ -9,6 +9,11 @@ export class Requests<Answer> {
   #waiting = new Map<number, Waiting<Answer>>();
   #last = 0;
 
+  /** The number of requests so far. */
+  get count(): number {
+    return this.#last;
+  }
+
   /** Sends a request and resolves to its response. `send` is called with the request's number, which starts at 1. */
   ask(send: (number: number) => void): Promise<Answer> {
     return new Promise((resolve, reject) => {

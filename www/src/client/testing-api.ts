@@ -25,7 +25,10 @@ export interface Room {
   cutOff(member: Tabraft): Promise<void>;
   /** Reconnects the isolated members. */
   heal(): Promise<void>;
-  /** Resolves when the watches and machines of all connected members reflect every acknowledged write. */
+  /**
+   * Resolves when the watches and machines of all connected members reflect every acknowledged write, and the members
+   * have finished what follows without a timer: arrivals, departures, and the start of a lock's or lead()'s function.
+   */
   settled(): Promise<void>;
   /** Stops all members. Node does not exit while a member is running. */
   close(): Promise<void>;

@@ -17,6 +17,8 @@ declare const RUNTIME: string;
 const hangTimeout = 30_000;
 const maxVoters = 5;
 const maxMembers = 64;
+/** settled() stops waiting for an idle room after this many passes, because an application may never stop writing. */
+const maxPasses = 20;
 
 let program: Promise<WebAssembly.Module> | undefined;
 
@@ -107,15 +109,10 @@ export async function createRoom(options: RoomOptions = {}): Promise<Room> {
       isolated.clear();
     },
     async settled() {
-      // A linearizable read returns once the member has applied all earlier commits. The watches may still be
-      // delivering an earlier round of changes at that point, so a second read is needed.
-      const read = (member: Client) =>
-        member.get("settled").then(
-          () => member.isSettled(),
-          () => false,
-        );
-      const isSettled = async (member: Tabraft) => (await read(member as Client)) && read(member as Client);
-      await until("the members to settle", async () => (await Promise.all(connected().map(isSettled))).every(Boolean));
+      let found: Progress = "busy";
+      for (let pass = 0; pass < maxPasses && found === "busy"; pass++) {
+        await until("the members to settle", async () => (found = await catchUp(connected() as Client[])) !== "behind");
+      }
     },
     async close() {
       for (const end of ends.splice(0)) end();
@@ -130,6 +127,38 @@ export async function createRoom(options: RoomOptions = {}): Promise<Room> {
   }
   return room;
 }
+
+/** "busy" means that the members have caught up, but that something else has happened meanwhile. */
+type Progress = "behind" | "busy" | "idle";
+
+/**
+ * Lets members catch up with every acknowledged write. They are idle if none has made a call meanwhile, and no log has
+ * grown. Each step of an arrival, a departure or a lock does one or the other.
+ */
+async function catchUp(members: Client[]): Promise<Progress> {
+  const countCalls = () => members.reduce((sum, member) => sum + member.callCount(), 0),
+    ownCalls = 3 * members.length,
+    callsIfIdle = countCalls() + ownCalls;
+  // A linearizable read returns once the member has applied all earlier commits. The watches may still be delivering an
+  // earlier round of changes at that point, so a second read is needed.
+  const read = (member: Client) =>
+    member.get("settled").then(
+      ({ index }) => (member.isSettled() ? index : undefined),
+      () => undefined,
+    );
+  const applied = await Promise.all(members.map(read));
+  if (applied.includes(undefined) || (await Promise.all(members.map(read))).includes(undefined)) return "behind";
+  const lastIndexes = await Promise.all(members.map(lastIndexOf));
+  await new Promise(setImmediate); // lets the members react to what came with these answers
+  return countCalls() === callsIfIdle && new Set([...applied, ...lastIndexes]).size <= 1 ? "idle" : "busy";
+}
+
+/** Resolves to the last index of a member's log, or to undefined if the member has just left. */
+const lastIndexOf = (member: Client): Promise<number | undefined> =>
+  member.fresh().then(
+    ({ lastIndex }) => lastIndex,
+    () => undefined,
+  );
 
 async function until(what: string, done: () => Promise<boolean>): Promise<void> {
   for (
