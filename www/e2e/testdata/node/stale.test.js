@@ -85,6 +85,75 @@ test("a page without the room reports that its stored machine has a higher versi
   assert.equal((await failureOf(guest.machine("m", list))).code, "outdated");
 });
 
+/**
+ * Makes a member's next reads of a machine's keys fail with a code. A read times out with "no-leader" while its server
+ * catches up, although the leader has answered.
+ */
+function failReads(member, code, count) {
+  const { receive } = member;
+  member.receive = (message) => {
+    const batch = JSON.parse(message);
+    for (const answer of batch.answers ?? []) {
+      if (answer.result?.values && count-- > 0) Object.assign(answer, { code, message: "the read has failed" });
+    }
+    receive(JSON.stringify(batch));
+  };
+}
+
+for (const code of ["no-leader", "overloaded"]) {
+  test(`actions wait for a machine whose first reads end with ${code} in a room with a leader`, async (t) => {
+    const [room, host, guest] = await hostAndGuest(t);
+    await host.machine("m", list).dispatch("a");
+    await room.settled();
+    failReads(guest, code, 3);
+    const returned = guest.machine("m", list);
+    assert.deepEqual(await Promise.all(["b", "c"].map(returned.dispatch)), [
+      ["a", "b"],
+      ["a", "b", "c"],
+    ]);
+  });
+
+  test(`actions do not fail when the read before a departure ends with ${code}`, async (t) => {
+    const [room, host, guest] = await hostAndGuest(t);
+    const rules = { ...list, onDepart: (all) => [...all, "departure"] };
+    const [leaving, staying] = [host.machine("m", rules), guest.machine("m", rules)];
+    await leaving.dispatch("a");
+    await room.settled();
+    failReads(guest, code, 2);
+    const dispatched = new Promise((resolve) => {
+      const stop = staying.onStatus(({ present }) => present.length === 1 && (stop(), resolve(staying.dispatch("b"))));
+    });
+    leaving.close();
+    assert.deepEqual(await dispatched, ["a", "b"]);
+    await room.settled();
+    assert.deepEqual(staying.state, ["a", "b", "departure"]);
+  });
+}
+
+test("a page that catches up does not report the version of a machine that was deleted", async (t) => {
+  const [room, host, guest] = await hostAndGuest(t);
+  await host.machine("m", { ...list, version: 2 }).ready;
+  await room.settled();
+  failReads(guest, "no-leader", Infinity);
+  const opened = guest.machine("m", list);
+  await room.settled();
+  assert.equal(opened.error, undefined);
+});
+
+test("an action waits for a real catch-up that takes longer than a read may", async (t) => {
+  const [room, host, guest] = await hostAndGuest(t);
+  await host.machine("m", list).dispatch("a");
+  await room.settled();
+  await room.cutOff(guest);
+  for (let i = 0; i < 120; i++) await host.put(`picture ${i}`, "x".repeat(60_000));
+  await host.link(guest.state().id, { delayMs: 400 });
+  const returned = guest.machine("m", list);
+  await returned.ready;
+  await room.heal();
+  await room.leader();
+  assert.deepEqual(await returned.dispatch("b"), ["a", "b"]);
+});
+
 test("no thrown value stops a machine, or leaves it loading", async (t) => {
   const [member] = (await roomOf(t, 1)).members,
     { proxy, revoke } = Proxy.revocable({}, {});

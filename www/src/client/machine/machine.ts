@@ -7,7 +7,7 @@ import { Replacements, roomStatus, stoppedStatus } from "../status";
 import { failure, callGuarded, retry, type Update } from "../store";
 import type { Listener } from "../watch";
 import { Generation } from "./generation";
-import { encodeEntry, Log, type Entry, type Notes, type Snapshot } from "./log";
+import { encodeEntry, Log, type Arrival, type Entry, type Notes, type Snapshot } from "./log";
 import { Outbox } from "./outbox";
 import { Presence } from "./presence";
 import { Replica, type Owner } from "./replica";
@@ -102,7 +102,7 @@ class Instance<S, A> {
       append: (token, actions, notes) => this.#append(token, actions, { device: this.status.device, ...notes }),
       notes: () => this.#notes(),
       isCurrent: () => this.#isCurrent,
-      probe: () => this.#askRoom(),
+      probe: () => this.#probe(),
       idle: () => this.#isClosed && this.#release(),
     });
     this.#unsubscribes = [
@@ -190,6 +190,16 @@ class Instance<S, A> {
     this.#replica = new Replica(this.rules, this.#log, this.#outbox, owner);
   }
 
+  /**
+   * Reports whether a read has failed although the room works. Unlike a write, a read times out while this page catches
+   * up with its leader.
+   */
+  #isPassing(error: unknown): boolean {
+    const { code } = error as Failure,
+      { id, leader } = this.host.state() ?? {};
+    return code === "overloaded" || (code === "no-leader" && Boolean(leader) && leader !== id);
+  }
+
   /** Reads the room's snapshot, to learn when the page's copy is current. */
   async #askRoom(): Promise<void> {
     const { head } = this.#log,
@@ -199,12 +209,22 @@ class Instance<S, A> {
       text = (await this.host.getPrefixed(head))[head];
     } catch (error) {
       // Without the room, the stored copy is all that the page has, so it reports why it cannot show that.
-      if (this.#staleFailure && !this.#isLoaded && this.#replica) this.#fail(this.#staleFailure);
+      const isCutOff = !this.#isPassing(error);
+      if (isCutOff && this.#staleFailure && !this.#isLoaded && this.#replica) this.#fail(this.#staleFailure);
       throw error;
     }
     if (this.#replica !== replica) return; // the answer may come from a server that has been replaced
     this.#generation.confirm(text ? (JSON.parse(text) as Snapshot) : undefined, this.host.state()!.cluster);
     this.#catchUp();
+  }
+
+  /** Rejects if the room is unavailable. While the page only catches up, its actions wait. */
+  async #probe(): Promise<void> {
+    try {
+      await this.#askRoom();
+    } catch (error) {
+      if (!this.#isPassing(error)) throw error;
+    }
   }
 
   /** Passes the page's copy of the log to the replica. */
@@ -238,9 +258,8 @@ class Instance<S, A> {
 
   async #append(token: string, actions: string[], notes?: Entry["notes"]): Promise<number> {
     if (notes?.departed) {
-      const keys = Object.keys(await this.host.getPrefixed(this.#presence.prefix));
+      notes.departed = await this.#confirmDepartures(notes.departed);
       if (this.error) throw this.error;
-      notes.departed = this.#presence.withoutKey(notes.departed, keys);
     }
     const entry = encodeEntry({ version: this.rules.version, by: this.host.state()!.id, token, notes }, actions);
     try {
@@ -248,6 +267,16 @@ class Instance<S, A> {
     } catch (error) {
       const { code, message } = error as Failure;
       throw code === "refused" ? failure(code, `${message} (deleteMachine() frees the space of a machine)`) : error;
+    }
+  }
+
+  /** Returns the departures that the room confirms. If its answer is late, they are left to a later entry. */
+  async #confirmDepartures(departed: Arrival[]): Promise<Arrival[]> {
+    try {
+      return this.#presence.withoutKey(departed, Object.keys(await this.host.getPrefixed(this.#presence.prefix)));
+    } catch (error) {
+      if (this.#isPassing(error)) return [];
+      throw error;
     }
   }
 
