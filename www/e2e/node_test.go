@@ -34,6 +34,12 @@ func TestPackageInNode(t *testing.T) {
 		"www/examples/snakes.test.js")
 }
 
+func TestBurstsFitIntoASmallHeap(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	inNode(t, "--max-old-space-size=256", nodeTests+"burst.test.js")
+}
+
 // Jest's jsdom has neither of these globals, and a test must be able to import a component that never joins.
 func TestImportNeedsNoTextEncoder(t *testing.T) {
 	tier.Browser(t)

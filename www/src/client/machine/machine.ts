@@ -7,6 +7,7 @@ import { Replacements, roomStatus, stoppedStatus } from "../status";
 import { failure, callGuarded, retry, type Update } from "../store";
 import type { Listener } from "../watch";
 import { Generation } from "./generation";
+import { bytesOf } from "./json";
 import { encodeEntry, Log, type Arrival, type Entry, type Notes, type Snapshot } from "./log";
 import { Outbox } from "./outbox";
 import { Presence } from "./presence";
@@ -102,6 +103,7 @@ class Instance<S, A> {
       append: (token, actions, notes) => this.#append(token, actions, { device: this.status.device, ...notes }),
       notes: () => this.#notes(),
       isCurrent: () => this.#isCurrent,
+      stateSize: () => bytesOf(this.#replica?.now?.state ?? null),
       probe: () => this.#probe(),
       idle: () => this.#isClosed && this.#release(),
     });

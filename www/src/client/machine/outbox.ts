@@ -31,6 +31,8 @@ export interface Sender {
   notes(): Notes | undefined;
   /** Reports whether the replica follows the room's present machine, and not one that may have been deleted. */
   isCurrent(): boolean;
+  /** Returns the size of the replica's state as JSON, in bytes. */
+  stateSize(): number;
   /** Rejects if the cluster cannot execute commands. */
   probe(): Promise<unknown>;
   /** Called when nothing is left to send. */
@@ -43,6 +45,18 @@ const retryAfter = 1000;
 /** The maximum size of the queued actions, in bytes. */
 const maxWaiting = 16 << 20;
 
+// A page keeps the state after each action of its own entry until it has applied them all, so their number is limited.
+
+/** The maximum total size of those states as JSON, in bytes, judged by the state before the entry. */
+const maxKeptStates = 8 << 20;
+/** This many actions are allowed with any state. A replica remembers as many states anyway. */
+const minBatch = 32;
+/**
+ * An entry has at most this many actions, or twice as many as the previous one. So a state that grows with each action
+ * is measured again before it has grown much.
+ */
+const firstBatch = 128;
+
 export class Outbox<S> {
   #waiting: Pending<S>[] = [];
   #bytes = 0;
@@ -50,6 +64,8 @@ export class Outbox<S> {
   #isFlushing = false;
   #token = newToken();
   #count = 0;
+  /** The number of actions in the previous entry. */
+  #lastBatch = 0;
   /** The number of the last entry that the replica has applied or skipped, or -1 before it has loaded a snapshot. */
   #position = -1;
   #isProbing = false;
@@ -101,7 +117,7 @@ export class Outbox<S> {
     outcomes.forEach((outcome, i) => {
       const action = actions[i - outcomes.length + actions.length];
       if ("error" in outcome) (action?.reject ?? console.error)(outcome.error);
-      else action?.resolve(outcome.state);
+      else action?.resolve(outcome.state as S);
     });
   }
 
@@ -166,15 +182,24 @@ export class Outbox<S> {
     void this.#flush();
   }
 
-  async #send(): Promise<void> {
+  /** Removes the actions for the next entry from the queue. */
+  #nextBatch(): Pending<S>[] {
+    const bySize = Math.max(minBatch, Math.floor(maxKeptStates / this.sender.stateSize())),
+      byGrowth = Math.max(firstBatch, 2 * this.#lastBatch),
+      most = Math.min(this.#waiting.length, bySize, byGrowth);
     let count = 0,
       bytes = 0;
-    while (count < this.#waiting.length && bytes + this.#waiting[count]!.bytes <= maxActions + 1) {
+    while (count < most && bytes + this.#waiting[count]!.bytes <= maxActions + 1) {
       bytes += this.#waiting[count++]!.bytes;
     }
     this.#bytes -= bytes;
+    this.#lastBatch = count;
+    return this.#waiting.splice(0, count);
+  }
+
+  async #send(): Promise<void> {
     const token = this.#token + (++this.#count).toString(36);
-    const sent: InFlightEntry<S> = { token, actions: this.#waiting.splice(0, count) };
+    const sent: InFlightEntry<S> = { token, actions: this.#nextBatch() };
     this.#inFlight = sent;
     try {
       const texts = sent.actions.map(({ text }) => text);

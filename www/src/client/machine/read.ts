@@ -22,6 +22,6 @@ export async function readMachine<S, A>(
   }
   const state = version < rules.version ? migrateState(rules, ...stored, version) : (parseState(...stored) as S);
   let now: Position<S> = { ...snapshot, state };
-  while (now.at < log.length) now = applyEntry(rules, seed, now, log.entry(now.at + 1)!, version).after;
+  while (now.at < log.length) now = applyEntry(rules, seed, now, log.entry(now.at + 1)!, { oldest: version }).after;
   return now.state;
 }

@@ -156,13 +156,14 @@ export class Replica<S, A> {
       const before = this.now,
         entry = this.log.entry(before.at + 1);
       if (!entry || entry.version > this.rules.version) return;
-      const { after, outcomes } = applyEntry(this.rules, this.#seed, before, entry),
+      const isAwaited = this.outbox.isInFlight(entry.token),
+        { after, outcomes } = applyEntry(this.rules, this.#seed, before, entry, { keepsStates: isAwaited }),
         isOwn = this.outbox.hasSent(entry.token);
       this.#moveTo(after);
       this.#tailSize += entry.size + entryOverhead;
       this.rejections.record(before, entry, outcomes, isOwn);
       if (isOwn) this.#lastOwnEntry = after.at;
-      if (this.outbox.isInFlight(entry.token)) this.outbox.settle(outcomes);
+      if (isAwaited) this.outbox.settle(outcomes);
     }
   }
 

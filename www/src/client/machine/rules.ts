@@ -16,8 +16,8 @@ export interface Rules<S, A> extends Required<Pick<Definition<S, A>, "initial" |
   presence: Required<Pick<Definition<S, A>, "onArrive" | "onDepart">> | undefined;
 }
 
-/** The outcome of an action: the resulting state, or the reason why it was rejected. */
-export type Outcome<S> = { state: S } | { error: Error };
+/** The outcome of an action: the resulting state if it was asked for, or the reason why the action was rejected. */
+export type Outcome<S> = { state?: S } | { error: Error };
 
 export const machineFailure = ({ name }: { name: string }, code: string, what: string): Error =>
   failure(code, `the machine "${name}" ${what}`);
@@ -46,14 +46,15 @@ export function checkDefinition<S, A>(name: string, definition: Definition<S, A>
 
 /**
  * Applies the entry that follows a position, or skips the entry if its version is below `oldest`. Returns the outcomes
- * of the entry's departures, its arrival and its actions, in that order.
+ * of the entry's departures, its arrival and its actions, in that order. They have states only with `keepsStates`,
+ * because an entry can have thousands of actions, whose states would exhaust the memory.
  */
 export function applyEntry<S, A>(
   { reduce, presence, version: current }: Rules<S, A>,
   seed: number,
   { at, seq, state, present }: Position<S>,
   { by, version, notes, actions }: Entry,
-  oldest = current,
+  { oldest = current, keepsStates = false },
 ): { after: Position<S>; outcomes: Outcome<S>[] } {
   const outcomes: Outcome<S>[] = [];
   const step = (name: string, device: string, call: (context: ActionContext) => S) => {
@@ -63,7 +64,7 @@ export function applyEntry<S, A>(
         next = checkState(name, call(context), state);
       state = notes ? checkLimits(next, state) : next; // older builds send no notes and had no limits
       seq++;
-      outcomes.push({ state });
+      outcomes.push(keepsStates ? { state } : {});
     } catch (error) {
       outcomes.push({ error: toRejection(error) });
     }

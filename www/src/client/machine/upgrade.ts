@@ -81,7 +81,7 @@ export class Upgrade<S, A> {
             `${rules.version} applies its last actions`,
         );
       }
-      while (now.at < end) now = applyEntry(rules, seed, now, log.entry(now.at + 1)!, version).after;
+      while (now.at < end) now = applyEntry(rules, seed, now, log.entry(now.at + 1)!, { oldest: version }).after;
       await storeSnapshot(this.writer, log, now, rules.version, seed);
     } catch (error) {
       const { code, message } = error as Failure;
