@@ -27,6 +27,7 @@ func TestBench(t *testing.T) {
 	})
 	t.Run("failover", func(t *testing.T) { compareBuilds(t, measureNewFailover, measureFailovers).print() })
 	t.Run("idle", benchIdle)
+	t.Run("growth", func(t *testing.T) { fmt.Printf("\n%s\n", inNode(t, nodeTests+"growth.js")) })
 	t.Run("lesson", func(t *testing.T) { compareBuilds(t, measureLesson).print() })
 	t.Run("lab", benchLab)
 }
