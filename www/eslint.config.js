@@ -17,6 +17,11 @@ export default defineConfig(
     rules: { "no-restricted-globals": ["error", "Buffer", "global", "process", "setImmediate"] },
   },
   {
+    // The quiz's page imports the class, so the class must not import that page.
+    files: ["src/class/**/*.ts"],
+    rules: { "no-restricted-imports": ["error", { patterns: ["**/lab/exam/*"] }] },
+  },
+  {
     files: ["**/*.{js,mjs,jsx}"],
     extends: [js.configs.recommended],
     languageOptions: {

@@ -3,7 +3,7 @@
 
 import { inDisplayOrder } from "../ui/choices";
 import { Emitter } from "../ui/emitter";
-import { hasEnded, isLive, orderOf, quizAftermath, readTest, timeLeft, type ClassTest } from "../lab/exam/quiz";
+import { hasEnded, isLive, orderOf, quizAftermath, readQuiz, timeLeft, type Quiz } from "./quiz";
 import type { Stage } from "../learn/stage";
 import type { Timeline } from "../pictures/timeline";
 import { readPlan, type Plan } from "../ui/disclosure";
@@ -122,8 +122,8 @@ export class Activities {
   }
 
   /** The running quiz, or the last one. */
-  get quiz(): ClassTest | undefined {
-    return readTest(this.room.broadcastValue("exam"));
+  get quiz(): Quiz | undefined {
+    return readQuiz(this.room.broadcastValue("exam"));
   }
 
   /** The time left in the quiz, in milliseconds. */
@@ -179,7 +179,7 @@ export class Activities {
     if (quiz && this.isQuizLive) this.#setQuiz({ ...quiz, ends: Math.max(quiz.ends, Date.now()) + quizExtension });
   }
 
-  #setQuiz(quiz: ClassTest): void {
+  #setQuiz(quiz: Quiz): void {
     this.room.broadcast("exam", JSON.stringify(quiz));
   }
 
@@ -241,10 +241,10 @@ export class Activities {
    * Returns the projector's state. `link` is the URL in the QR code, and `address` is the address for students to type.
    */
   projectorState(link: string, address: string): ProjectorState {
-    const { room, question, quiz: test } = this,
+    const { room, question, quiz } = this,
       { people } = room;
-    const writing = people.filter((one) => one.here || one.results[String(test?.at)]);
-    const results = writing.flatMap((one) => one.results[String(test?.at)] ?? []);
+    const writing = people.filter((one) => one.here || one.results[String(quiz?.at)]);
+    const results = writing.flatMap((one) => one.results[String(quiz?.at)] ?? []);
     const done = results.filter((result) => result.done).length;
     const review = this.isAtQuiz && !this.isQuizLive ? projectorTotals(results) : [];
     return {
@@ -257,7 +257,7 @@ export class Activities {
       mistakes: projectorMistakes(this.mistakes),
       ...(question && { question: projectorPoll(question) }),
       ...(review.length > 0 && { review }),
-      ...(test && this.isQuizLive && { test: { ends: test.ends, done, of: writing.length } }),
+      ...(quiz && this.isQuizLive && { quiz: { ends: quiz.ends, done, of: writing.length } }),
     };
   }
 }

@@ -9,7 +9,7 @@ import { destinationOf } from "./member";
 import { normalizeName } from "./names";
 import { unknownText } from "./question";
 import { sessionGap } from "./roster";
-import { bestResultsOf, countCorrect, quizTime, type CountedResult, type Result } from "./results";
+import { bestResultsOf, countCorrect, quizTime, type CountedResult, type Result } from "./marks";
 import { rowOf } from "./stored-class";
 import type { ClassState, Facts } from "./state";
 
@@ -258,7 +258,7 @@ export interface ProjectorState {
   mistakes: Mistake[];
   question?: Poll;
   /** Set during a quiz: its end time, the number of students who have submitted, and the number who take part. */
-  test?: { ends: number; done: number; of: number };
+  quiz?: { ends: number; done: number; of: number };
   /** Set after a quiz: how many students have answered each kind of question correctly. */
   review?: StepTotal[];
 }
@@ -305,8 +305,8 @@ export function projectorPoll(poll: Poll): Poll {
 
 /** Returns the class's progress as CSV, with two columns per quiz. Texts are escaped so that a spreadsheet does not
  * evaluate them as formulas. */
-export function progressCsv(people: readonly Student[], classTests: readonly string[] = []): string {
-  const columns = classTests.length > 0 ? classTests : [""];
+export function progressCsv(people: readonly Student[], quizzes: readonly string[] = []): string {
+  const columns = quizzes.length > 0 ? quizzes : [""];
   const plain = (text: string) => (/^[=+\-@\t\r\n|%]/.test(text) ? `'${text}` : text),
     cell = (text: string | number) => `"${String(text).replaceAll('"', '""')}"`;
   const rows = people.map(({ name, number, lessons, gaps, tests, results }) => [
@@ -318,7 +318,7 @@ export function progressCsv(people: readonly Student[], classTests: readonly str
     gaps.join(" "),
     tests.join(" "),
     ...columns
-      .map((test) => results[test])
+      .map((quiz) => results[quiz])
       .flatMap<string | number>((result) =>
         result ? [countCorrect(result), Object.keys(result.right).length] : ["", ""],
       ),
@@ -332,8 +332,8 @@ export function progressCsv(people: readonly Student[], classTests: readonly str
     "Lessons done",
     "Gaps filled",
     "Tests passed",
-    ...columns.flatMap((test, i) => [
-      columns.length > 1 ? `Questions right in quiz ${i + 1} (${quizTime(test)})` : "Questions right",
+    ...columns.flatMap((quiz, i) => [
+      columns.length > 1 ? `Questions right in quiz ${i + 1} (${quizTime(quiz)})` : "Questions right",
       "of",
     ]),
     "Student number",

@@ -10,7 +10,7 @@ import { isRude, generatedName, normalizeName } from "./names";
 import { readQuestion } from "./question";
 import { Roster } from "./roster";
 import { maxStudents, rowOf } from "./stored-class";
-import { quizzesOf } from "./results";
+import { quizzesOf } from "./marks";
 import { codeOf, formatCode, idOf, keysOf, Cipher, readCode, readKey, splitSender, withSender } from "./crypto";
 import type { Facts } from "./state";
 

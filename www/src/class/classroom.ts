@@ -6,7 +6,7 @@ import type { Timeline } from "../pictures/timeline";
 import { signalAddress } from "../ui/site";
 import { nameOnBoard, studentsOf, type Student } from "./board";
 import { getValue } from "./facts";
-import { quizzesOf } from "./results";
+import { quizzesOf } from "./marks";
 import { onStored, storeClass, storedClass } from "./storage";
 import { Roster } from "./roster";
 import { newIncarnation } from "./peer";

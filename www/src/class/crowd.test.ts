@@ -24,7 +24,7 @@ const nothing: Progress = {
   serviceOf: 23,
   shards: 0,
   shardsOf: 23,
-  exam: "",
+  quizResult: "",
   work: "",
   failure: "",
 };

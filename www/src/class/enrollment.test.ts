@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 
 import { remember, remembered } from "../client/web-storage";
-import { freshStart, noteExam, noteLab, noteLesson, progress } from "../ui/progress";
+import { freshStart, noteQuizResult, noteLab, noteLesson, progress } from "../ui/progress";
 import { codeOf, keysOf, readKey } from "./crypto";
 import { identify, joinClass, leaveClass, memberOf, previousStudent } from "./enrollment";
 import { classKey } from "./entry";
@@ -29,7 +29,7 @@ beforeEach(() => {
   ana = secretIn(code)!;
   noteLesson(1, { done: true, guess: 2 });
   noteLab({ gaps: [1] });
-  noteExam("her result");
+  noteQuizResult("her result");
 });
 
 test("joining again without having left asks who it is, and either answer follows the class again", () => {
@@ -62,7 +62,7 @@ test("after leaving, no tab speaks for the student until they say that they are 
   joinClass(teacher);
   identify(code, "same");
   identify(code, "afresh"); // in another tab, too late
-  assert.deepEqual([secretIn(code), tab.name, progress().exam], [ana, "Ana", "her result"]);
+  assert.deepEqual([secretIn(code), tab.name, progress().quizResult], [ana, "Ana", "her result"]);
 });
 
 test("a new student may take over the progress, but never the name, the number or the answers", () => {
@@ -72,8 +72,8 @@ test("a new student may take over the progress, but never the name, the number o
   identify(code, "new");
   const { membership, name, number } = memberOf(code);
   assert.deepEqual([membership!.secret === ana, membership!.unnamed, name === "Ana", number], [false, true, false, ""]);
-  const { lessons, gaps, guesses, exam } = progress();
-  assert.deepEqual([lessons, gaps, guesses, exam, freshStart().codeOf], [[1], [1], {}, "", ""]);
+  const { lessons, gaps, guesses, quizResult } = progress();
+  assert.deepEqual([lessons, gaps, guesses, quizResult, freshStart().codeOf], [[1], [1], {}, "", ""]);
   assert.equal(tab.membership, undefined);
 });
 

@@ -4,7 +4,7 @@
 // has arrived anew, and joins only after saying whether they are the student who was here before.
 
 import { remember, remembered, rememberedAs } from "../client/web-storage";
-import { forgetExam } from "../lab/exam/paper";
+import { forgetPaper } from "./paper";
 import { toLink } from "../ui/bytes";
 import { forgetAnswers, startAfresh } from "../ui/progress";
 import { codeOf, idOf, keysOf } from "./crypto";
@@ -90,7 +90,7 @@ export function identify(code: string, who: Identity): void {
   if (!previous) return; // another tab has answered
   if (who === "same") return write(code, stored);
   forgetAnswers();
-  forgetExam();
+  forgetPaper();
   if (who === "afresh") startAfresh(previous);
   // If the previous student was in another class, or the link named a student, the membership is not theirs anyway.
   write(code, nameOf(stored) === previous ? membershipFor(stored.key!, stored) : stored);

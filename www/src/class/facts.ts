@@ -5,8 +5,8 @@
 // achievements only grow, and the last writer wins only for choices and present states, such as a name or a command.
 // mergeFact has the rule for each key.
 
-import { orderOf, readTest } from "../lab/exam/quiz";
-import { maxRecordLength, mergeRecords } from "./papers";
+import { orderOf, readQuiz } from "./quiz";
+import { maxRecordLength, mergeRecords } from "./record";
 import type { Fact, Facts } from "./state";
 
 /** The maximum number of keys in one map, and the maximum length of a value. */
@@ -19,7 +19,7 @@ const maxTime = 8.64e15;
 /** A time that is more than this many milliseconds in the future comes from a wrong clock. */
 const maxClockSkew = 10 * 60_000;
 
-/** The prefixes of the keys for a student's papers (results.ts), and for the names that they have had (labels.ts). */
+/** The prefixes of the keys for a student's papers (marks.ts), and for the names that they have had (labels.ts). */
 export const resultPrefix = ".exam ";
 export const namedPrefix = ".named ";
 
@@ -55,7 +55,7 @@ function rankOf(key: string, [at, value]: Fact): number[] {
   if (key.startsWith(namedPrefix)) return [-at];
   if (key !== "exam") return [];
   // A tab of the teacher's that is behind must not bring back an earlier quiz, or reopen an ended one.
-  const quiz = readTest(value);
+  const quiz = readQuiz(value);
   return [orderOf(quiz), quiz?.at ?? 0, Number(quiz?.ended === true)];
 }
 

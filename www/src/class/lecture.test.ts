@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { countedInstead, hasOtherPaper, hasUnsentAnswers, isOpen, isOver, resultOf } from "../lab/exam/paper";
+import { countedInstead, hasOtherPaper, hasUnsentAnswers, isOpen, isOver, resultOf } from "./paper";
 import { noteWork } from "../ui/progress";
 import type { Activities } from "./activities";
 import { maxQuizzes } from "./facts";

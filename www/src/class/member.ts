@@ -6,7 +6,7 @@ import type { Progress } from "../ui/progress";
 import { isInLab } from "./course";
 import { merge, put, readFacts, resultPrefix, getValue, select, timeOf } from "./facts";
 import { isRude, generatedName, normalizeName } from "./names";
-import { latestQuizOf, resultKeys } from "./results";
+import { latestQuizOf, resultKeys } from "./marks";
 import type { Facts, Membership } from "./state";
 
 /** A message from a student to the teacher. It always contains the student's whole state. */
@@ -44,7 +44,8 @@ export interface TeacherMessage {
 
 /**
  * The keys of a student's facts. "failure" is a Failure as JSON (ui/progress.ts), and "part E" is the number of passed
- * tests of a service. Earlier versions ignore keys and commands that they do not know.
+ * tests of a service. "exam" is the latest Result of a quiz; stored keys and fields call a quiz "exam" or "test".
+ * Earlier versions ignore keys and commands that they do not know.
  */
 export const studentKeys =
   /^(?:name|number|place|laptop|lab|exam|failure|part [A-Z]|lesson \d{1,3}|guess \d{1,3}|gap \d{1,2}|test \w{1,40}|broken [\w-]{1,60})$/;
@@ -53,8 +54,8 @@ export const studentKeys =
  *   go      a navigation command: an Activity's id (course.ts), "exam", or "room " and the fragment of an invitation
  *   pause   "on" while the class is paused
  *   tells   the disclosure Plan as JSON (ui/disclosure.ts), or "" to show everything
- *   exam    the current quiz, a ClassTest as JSON (lab/exam/quiz.ts)
- *   exams   the start times of all quizzes, separated by spaces: see results.ts
+ *   exam    the current quiz, a Quiz as JSON (quiz.ts)
+ *   exams   the start times of all quizzes, separated by spaces: see marks.ts
  *   ask     a Question as JSON, while the poll is open
  *   answer  the same Question with its answer, while that is shown
  */
@@ -98,7 +99,7 @@ export function progressValues({
   broken,
   failure,
   work,
-  exam,
+  quizResult,
 }: Progress): Record<string, string> {
   const all = (kind: string, which: readonly (number | string)[]) => which.map((one) => [`${kind} ${one}`, "done"]);
   return Object.fromEntries([
@@ -111,7 +112,7 @@ export function progressValues({
     ["part F", shards > 0 ? String(shards) : ""],
     ["failure", failure],
     ["place", work],
-    ...(exam ? [["exam", exam]] : []),
+    ...(quizResult ? [["exam", quizResult]] : []),
   ]) as Record<string, string>;
 }
 

@@ -27,7 +27,7 @@ const waiting = h("p", { class: "waiting" }, "Open the class on this computer, a
 const clock = h("p", { class: "clock", role: "timer", "aria-live": "off", "aria-label": "Time left" });
 let shownLink: string | undefined,
   drawn = "",
-  testEnds = 0;
+  quizEnds = 0;
 
 document.body.append(
   h(
@@ -57,7 +57,7 @@ ask({ opened: true });
 setInterval(drawClock, 250);
 
 function drawClock(): void {
-  const seconds = Math.max(0, Math.ceil((testEnds - Date.now()) / 1000));
+  const seconds = Math.max(0, Math.ceil((quizEnds - Date.now()) / 1000));
   say(clock, `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`);
 }
 
@@ -75,13 +75,13 @@ function draw(picture: ProjectorState): void {
   const prompt = picture.link && "Scan the code to join";
   say(here, picture.here === 0 ? prompt : picture.here === 1 ? "1 student" : `${picture.here} students`);
   set(document.body, "data-paused", picture.paused);
-  const { title, totals: sums, mistakes, question, paused, test, review } = picture;
-  const now = JSON.stringify([title, sums, mistakes, question, paused, test, review]);
+  const { title, totals: sums, mistakes, question, paused, quiz, review } = picture;
+  const now = JSON.stringify([title, sums, mistakes, question, paused, quiz, review]);
   if (now === drawn) return;
   drawn = now;
-  testEnds = test?.ends ?? 0;
+  quizEnds = quiz?.ends ?? 0;
   drawClock();
-  if (test) content.replaceChildren(h("h1", {}, "Quiz: time left"), clock, sum({ ...test, text: "submitted" }));
+  if (quiz) content.replaceChildren(h("h1", {}, "Quiz: time left"), clock, sum({ ...quiz, text: "submitted" }));
   else if (paused) content.replaceChildren(h("h1", {}, "Eyes up front, please"));
   else if (question) content.replaceChildren(...(question.right === undefined ? openPoll(question) : bars(question)));
   else if (review) content.replaceChildren(h("h1", {}, "Quiz: correct answers"), ...review.map(kindTotal));

@@ -5,7 +5,7 @@ import { count } from "../ui/labels";
 import { ownValue } from "../ui/own";
 import { quizTotals } from "./board";
 import type { Activities } from "./activities";
-import { countCorrect, markOf, quizTime, type CountedResult, type Result } from "./results";
+import { countCorrect, markOf, quizTime, type CountedResult, type Result } from "./marks";
 
 const unsubmittedNote =
   "A paper that is not submitted counts with the answers that have arrived. " +
@@ -32,20 +32,20 @@ export class QuizPanel {
   }
 
   draw(): void {
-    const { timeLeft, room, quiz, isAtQuiz, isQuizLive } = this.activities;
-    const tests = room.quizzes;
-    const latest = String(quiz?.at);
+    const { timeLeft, room, isAtQuiz, isQuizLive } = this.activities;
+    const quizzes = room.quizzes;
+    const latest = String(this.activities.quiz?.at);
     if (isAtQuiz !== this.#wasAtQuiz) this.element.open = this.#wasAtQuiz = isAtQuiz;
-    this.element.hidden = tests.length === 0;
-    this.#quizMenu.hidden = tests.length < 2;
-    drawOnce(this.#quizMenu, tests, () =>
-      tests.map((test, i) =>
-        h("option", { value: test, selected: test === latest }, `Quiz ${i + 1}, ${quizTime(test)}`),
+    this.element.hidden = quizzes.length === 0;
+    this.#quizMenu.hidden = quizzes.length < 2;
+    drawOnce(this.#quizMenu, quizzes, () =>
+      quizzes.map((quiz, i) =>
+        h("option", { value: quiz, selected: quiz === latest }, `Quiz ${i + 1}, ${quizTime(quiz)}`),
       ),
     );
-    const test = this.#quizMenu.value,
-      running = isQuizLive && test === latest;
-    const taken = room.people.flatMap(({ name, results }) => (results[test] ? [{ name, result: results[test] }] : []));
+    const quiz = this.#quizMenu.value,
+      running = isQuizLive && quiz === latest;
+    const taken = room.people.flatMap(({ name, results }) => (results[quiz] ? [{ name, result: results[quiz] }] : []));
     const minutes = Math.ceil(timeLeft / 60_000),
       done = taken.filter(({ result }) => result.done).length;
     say(

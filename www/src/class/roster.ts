@@ -1,14 +1,14 @@
 // The teacher's roster: each student's facts, who is connected, and the broadcast state. It does not use the DOM, so it
 // is tested without a browser.
 
-import { readTest } from "../lab/exam/quiz";
+import { readQuiz } from "./quiz";
 import { maxFacts, merge, put, readFacts, renew, resultPrefix, getValue, select, timeOf } from "./facts";
 import { claimName, nameOf } from "./labels";
 import { studentKeys, type StudentMessage, type TeacherMessage } from "./member";
 import { normalizeName } from "./names";
-import { isOutdatedCopy } from "./papers";
+import { isOutdatedCopy } from "./record";
 import type { Peer } from "./peer";
-import { latestQuizOf, quizOfKey, quizzesOf, resultKeys } from "./results";
+import { latestQuizOf, quizOfKey, quizzesOf, resultKeys } from "./marks";
 import { isEvictable, maxStudents, mergeClass, rowOf } from "./stored-class";
 import type { ClassState, Facts, People, StoredClass } from "./state";
 
@@ -118,7 +118,7 @@ export class Roster {
     const own = this.people[id] ?? {};
     // A device stores these as its own, so they include neither a merged row's facts nor another device's paper.
     const known = has && select(own, (key) => !key.startsWith(".") && key !== "exam");
-    const quiz = readTest(getValue(this.said, "exam"));
+    const quiz = readQuiz(getValue(this.said, "exam"));
     const out = getValue(own, ".out") === "yes",
       { go, ...others } = this.said;
     const invited =

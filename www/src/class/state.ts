@@ -14,7 +14,7 @@ export type Facts = Readonly<Record<string, Fact>>;
  *   .came     when the first message arrived, or the first one after a long absence
  *   .seen     when the student's last page disconnected; "gone" unless that was due to the teacher's connection
  *   .same     the id of the row into which this one was merged
- *   .exam N   the papers of the quiz that started at N: see results.ts
+ *   .exam N   the papers of the quiz that started at N: see marks.ts
  *   .named X  when the student first had the name X: see labels.ts
  *   .phone    "yes" if all of the student's open pages, or the last one, are on phones
  *   .out      "yes" if the teacher has removed the student
@@ -40,7 +40,7 @@ export interface Membership {
   /** The student's private key, which is the student's identity. The name is only a label. */
   secret: string;
   facts: Facts;
-  /** This browser's papers in its latest quizzes (results.ts), so that the next quiz cannot displace an unsent one. */
+  /** This browser's papers in its latest quizzes (marks.ts), so that the next quiz cannot displace an unsent one. */
   papers?: Facts;
   /**
    * The value that this browser last reported for each key. It can differ from `facts`, because another of the
@@ -56,7 +56,7 @@ export interface Membership {
    * teacher is offline.
    */
   tells?: string;
-  /** The current quiz, a ClassTest as JSON (lab/exam/quiz.ts). */
+  /** The current quiz, a Quiz as JSON (quiz.ts). */
   exam?: string;
   /** The facts behind `tells` and `exam`, so that a teacher's page with an older copy cannot take them back. */
   said?: Facts;

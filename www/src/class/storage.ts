@@ -5,7 +5,7 @@ import { remember, remembered } from "../client/web-storage";
 import { Database } from "../lab/workspace/indexed-db";
 import { maxFacts, readFacts } from "./facts";
 import { studentKeys, teacherKeys } from "./member";
-import { resultKeys } from "./results";
+import { resultKeys } from "./marks";
 import { maxStudents, mergeClass } from "./stored-class";
 import type { ClassState, StoredClass } from "./state";
 import { codeOf, keysOf, readKey } from "./crypto";

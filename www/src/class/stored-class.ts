@@ -3,7 +3,7 @@
 import { ownValue } from "../ui/own";
 import { getValue, merge } from "./facts";
 import { claimName, nameOf } from "./labels";
-import { findQuizzes, isResult, quizzesOf, withResultArchived } from "./results";
+import { findQuizzes, isResult, quizzesOf, withResultArchived } from "./marks";
 import type { ClassState, Facts, People } from "./state";
 
 /** The maximum number of students. */

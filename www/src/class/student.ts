@@ -5,8 +5,8 @@ import { toLink } from "../ui/bytes";
 import { classKey, inClass } from "./entry";
 import type { Client } from "../client/client";
 import type { CodeEditor } from "../lab/editor/code-editor";
-import { collectExam, hasBegunQuiz, hasUnsentAnswers } from "../lab/exam/paper";
-import { classTest, classTime, timeLeft } from "../lab/exam/quiz";
+import { collectPaper, hasBegunQuiz, hasUnsentAnswers } from "./paper";
+import { classQuiz, classTime, timeLeft } from "./quiz";
 import { pack } from "../learn/link";
 import { linkFields } from "../ui/link";
 import { remembered } from "../client/web-storage";
@@ -147,7 +147,7 @@ function start(code: string): void {
   /** Applies the teacher's commands, if this page is visible. */
   const applyCommands = () => {
     if (document.hidden) return;
-    const mayCover = contact() === "here" && timeLeft(classTest(), classTime()) === 0;
+    const mayCover = contact() === "here" && timeLeft(classQuiz(), classTime()) === 0;
     status.pause(mayCover && getValue(member.said, "pause") === "on");
     const asked = getValue(member.said, "ask") || getValue(member.said, "answer");
     status.showPoll(mayCover ? asked : "", (lesson, guess) => {
@@ -205,7 +205,7 @@ function start(code: string): void {
         if (!message) return;
         if (member.membership?.tells !== before) window.dispatchEvent(new Event(noted)); // the lab redraws its results
         teachers.add(from.incarnation);
-        collectExam();
+        collectPaper();
         if (message.want) void showRun(message.want);
         if (message.load && !loading) {
           loading = true;

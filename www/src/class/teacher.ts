@@ -2,10 +2,11 @@
 //
 // A reading order for this folder:
 //
-//   facts.ts        the replicated data: a map, and how each key merges; papers.ts picks the paper that counts
+//   facts.ts        the replicated data: a map, and how each key merges; record.ts picks the paper that counts
 //   member.ts       a student's state, and the messages; student.ts and class-status.ts connect it to a page
 //   enrollment.ts   joining and leaving, also on a shared computer
-//   roster.ts       the teacher's state; stored-class.ts merges it, storage.ts saves it, and results.ts has the quizzes
+//   quiz.ts         a quiz's times; paper.ts has a student's answers, and result.ts what the teacher learns of them
+//   roster.ts       the teacher's state; stored-class.ts merges it, storage.ts saves it, and marks.ts has the marks
 //   classroom.ts    the teacher's connection; signaling.ts and broker.ts are transports, and crypto.ts encrypts
 //   course.ts       the lessons, gaps and parts to which a class can be sent
 //   board.ts        derives the students' rows; standing.ts how far they have come, and help.ts who needs help

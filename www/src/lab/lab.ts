@@ -5,6 +5,7 @@
 // and workspace/ stores the files. bugs/, exam/, report/ and room/ are separate pages.
 
 import { inClass } from "../class/entry";
+import { newPaper, readQuestions, storePaper } from "../class/paper";
 import { loadScript, loadText } from "../client/program";
 import { button, h } from "../ui/dom";
 import { linkFields } from "../ui/link";
@@ -18,7 +19,6 @@ import type { Builds } from "./compile/builds";
 import { Compiler, type SizedAsset } from "./compile/compiler";
 import { Language, type LanguageProgram } from "./editor/language";
 import { type Workspace, showsFolder } from "./workspace/workspace";
-import { storeExam, newExam, readQuestions } from "./exam/paper";
 import type { Figure2Checklist } from "./results/figure";
 import { openRoom, sendProgram } from "./room/handover";
 import { recordProgress } from "./gaps/progress";
@@ -160,7 +160,7 @@ async function makeExam(builds: Builds, workspace: Workspace): Promise<void> {
   const program = await builds.program(),
     seed = 1 + Math.floor(Math.random() * 1e6);
   const own = readQuestions(await program?.exam(seed, AbortSignal.timeout(examTimeout)).catch(() => []));
-  if (own.length >= minOwnQuestions) storeExam(newExam(own, true));
+  if (own.length >= minOwnQuestions) storePaper(newPaper(own, true));
   history.replaceState(null, "", "#"); // so that Back leads to the lab
   location.assign(at(`lab/exam/${own.length >= minOwnQuestions ? "" : "#new"}`));
 }

@@ -54,7 +54,7 @@ const keys = {
   bugs: "tabraft.bugs",
   lab: "tabraft.lab",
   place: "tabraft.place",
-  exam: "tabraft.exam.result",
+  quizResult: "tabraft.exam.result",
   failure: "tabraft.failure",
 };
 /** The localStorage key of the latest FreshStart. */
@@ -110,8 +110,8 @@ export interface Progress extends LabProgress {
   work: string;
   /** A Failure as JSON, or "". */
   failure: string;
-  /** The result of the class's latest exam: a Result as JSON (lab/exam/result.ts), or "". */
-  exam: string;
+  /** The result of the class's latest quiz: a Result as JSON (class/result.ts), or "". */
+  quizResult: string;
 }
 
 /** Records progress in the lab. Absent fields are unchanged. */
@@ -147,16 +147,16 @@ export function noteFailure(failure: Failure | undefined): void {
   if ((remembered(keys.failure) ?? "") !== text) note(keys.failure, text);
 }
 
-/** Records the current result of the class's exam. */
-export function noteExam(result: string): void {
-  note(keys.exam, result);
+/** Records the current result of the class's quiz. */
+export function noteQuizResult(result: string): void {
+  note(keys.quizResult, result);
 }
 
-/** Forgets the guesses and the exam's result. Unlike progress, they never pass to the next student at a computer. */
+/** Forgets the guesses and the quiz's result. Unlike progress, they never pass to the next student at a computer. */
 export function forgetAnswers(): void {
   const lessons = Object.entries(lessonProgress()).map(([number, its]) => [number, { ...its, guess: undefined }]);
   remember(keys.lessons, JSON.stringify(Object.fromEntries(lessons)));
-  forget(keys.exam);
+  forget(keys.quizResult);
 }
 
 /** A new student's start at a computer that somebody else has used. */
@@ -203,7 +203,7 @@ export function progress(): Progress {
     bugs: list(rememberedAs(keys.bugs, [])),
     work: remembered(keys.place) ?? "",
     failure: remembered(keys.failure) ?? "",
-    exam: remembered(keys.exam) ?? "",
+    quizResult: remembered(keys.quizResult) ?? "",
     gaps: list(lab.gaps),
     gapsOf: Number(lab.gapsOf) || 9,
     tests: Number(lab.tests) || 0,

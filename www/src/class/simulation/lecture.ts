@@ -1,9 +1,9 @@
 // A class whose network is in the hands of a test. The teacher's tabs run Classroom, with its storage and encryption.
 // The students' tabs connect the models as student.ts and exam.ts do.
 
-import { answer, collectExam, handIn, newExam, storedExam, storeExam, type ExamState } from "../../lab/exam/paper";
-import { liveTest } from "../../lab/exam/quiz";
-import { countCorrect } from "../../lab/exam/result";
+import { answer, collectPaper, handIn, newPaper, storedPaper, storePaper, type Paper } from "../paper";
+import { liveQuiz } from "../quiz";
+import { countCorrect } from "../result";
 import { fromBase64, toBase64, toLink } from "../../ui/bytes";
 import { noted, progress } from "../../ui/progress";
 import { Activities } from "../activities";
@@ -146,7 +146,7 @@ export class TeacherTab extends Tab {
 export class StudentTab extends Tab {
   member!: Member;
   /** The paper on the screen. It does not follow the other tabs, as if their storage events were late. */
-  paper: ExamState | undefined;
+  paper: Paper | undefined;
 
   constructor(
     lecture: Lecture,
@@ -166,7 +166,7 @@ export class StudentTab extends Tab {
 
   protected load(): void {
     this.member = memberOf(code);
-    this.paper = storedExam();
+    this.paper = storedPaper();
     const record = () => this.member.recordProgress(progressValues(progress()));
     this.page.addEventListener(noted, () => record() && this.send());
     record();
@@ -186,8 +186,8 @@ export class StudentTab extends Tab {
   receive(payload: Uint8Array): void {
     this.run(() => {
       this.member.receive(this.identity.cipher.decrypt(payload));
-      collectExam();
-      const quiz = liveTest();
+      collectPaper();
+      const quiz = liveQuiz();
       if (quiz && this.paper?.test !== String(quiz.at)) this.takeNewPaper();
     });
   }
@@ -199,7 +199,7 @@ export class StudentTab extends Tab {
 
   /** Asks for a new paper, as the lab does whenever it is sent to a quiz. */
   takeNewPaper(): void {
-    this.paper = this.run(() => storeExam(newExam(questions, false)));
+    this.paper = this.run(() => storePaper(newPaper(questions, false)));
   }
 
   /** Answers the first questions, by default correctly. */

@@ -5,10 +5,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { countAnswers, countCorrect, isHandedIn, readResult, type Result } from "../../lab/exam/result";
+import { countAnswers, countCorrect, isHandedIn, readResult, type Result } from "../result";
 import { noteLab, noteLesson, progress } from "../../ui/progress";
 import { progressCsv, studentsOf, type Student } from "../board";
-import { quizzesOf } from "../results";
+import { quizzesOf } from "../marks";
 import { Roster } from "../roster";
 import { readClass } from "../storage";
 import { Browser } from "./browsers";
@@ -141,8 +141,8 @@ class History {
       () => noteLab({ passed: [`Test${this.#below(5)}`], service: this.#below(24) }),
     ]);
     tab.run(action);
-    const { exam, service } = tab.run(progress);
-    const result = readResult(exam);
+    const { quizResult, service } = tab.run(progress);
+    const result = readResult(quizResult);
     if (result) this.versions.push({ ...result, id });
     this.serviceTests.set(id, Math.max(service, this.serviceTests.get(id) ?? 0));
   }

@@ -16,25 +16,21 @@ import { applyTheme } from "../../ui/theme";
 import { addPracticeTabs } from "../practice";
 import {
   answer,
-  choose,
-  chooseForSeat,
   handIn,
   hasLeftClass,
   hasOtherPaper,
   isOpen,
   isOver,
   isSamePaper,
-  storeExam,
-  storedExam,
-  newExam,
-  maxPool,
+  storePaper,
+  storedPaper,
+  newPaper,
   readQuestions,
-  runNumbers,
-  shuffled,
-  type ExamState,
-} from "./paper";
+  type Paper,
+} from "../../class/paper";
 import { printable, type Sheet } from "./print";
-import { liveTest } from "./quiz";
+import { liveQuiz } from "../../class/quiz";
+import { choose, chooseForSeat, maxPool, runNumbers, shuffled } from "./questions";
 import { QuizStatus } from "./quiz-status";
 
 applyTheme();
@@ -44,7 +40,7 @@ const introduction =
   "Each question pauses a real run of Raft. The trace lists what has happened so far, and the table shows the " +
   "servers now. Use the rules of Figure 2 to choose an answer.";
 
-class Exam {
+class PaperPage {
   #trace = new Trace();
   #state = h("div");
   #steps = h("ol", { class: "steps", "aria-label": "Questions" });
@@ -64,8 +60,8 @@ class Exam {
   #index: number;
   #drawn = "";
 
-  constructor(public exam: ExamState) {
-    this.#index = Math.max(0, exam.given.indexOf(null));
+  constructor(public paper: Paper) {
+    this.#index = Math.max(0, paper.given.indexOf(null));
     document.body.append(
       h(
         "main",
@@ -88,7 +84,7 @@ class Exam {
     setInterval(() => this.#tick(), 1000);
     this.#tick();
     this.#drawRun();
-    if (exam.test !== "") this.#startQuiz();
+    if (paper.test !== "") this.#startQuiz();
   }
 
   /** The teacher's quiz has replaced whatever the student was doing. */
@@ -100,14 +96,14 @@ class Exam {
   }
 
   #followOtherTabs(): void {
-    const stored = storedExam();
-    if (stored && stored.at !== this.exam.at) this.#show(stored);
+    const stored = storedPaper();
+    if (stored && stored.at !== this.paper.at) this.#show(stored);
   }
 
   /** Shows the stored paper, which may be another one than before. */
-  #show(paper: ExamState): void {
-    const isNew = !isSamePaper(paper, this.exam);
-    this.exam = paper;
+  #show(paper: Paper): void {
+    const isNew = !isSamePaper(paper, this.paper);
+    this.paper = paper;
     this.#status.draw(paper);
     if (!isNew) return this.#draw();
     this.#go(0);
@@ -119,7 +115,7 @@ class Exam {
    * entries.
    */
   #drawRun(): void {
-    const { story: timeline } = this.exam.questions[this.#index]!;
+    const { story: timeline } = this.paper.questions[this.#index]!;
     const track = plainTrack(timeline);
     this.#state.replaceChildren(stateTable(timeline, timeline.events.length, { columns: Infinity }));
     this.#trace.show([track], track.steps.at(-1));
@@ -127,7 +123,7 @@ class Exam {
 
   /** A sentence that says which run the current question is about. */
   get #runLabel(): string {
-    const { questions, own } = this.exam;
+    const { questions, own } = this.paper;
     const runs = runNumbers(questions);
     const run = `run ${runs[this.#index]} of ${own ? "your Raft" : "the reference Raft"}`;
     const isOther = this.#index > 0 && runs[this.#index] !== runs[this.#index - 1];
@@ -136,50 +132,50 @@ class Exam {
 
   /** True while the paper belongs to the class's live quiz. */
   get #isInQuiz(): boolean {
-    return this.exam.test === String(liveTest()?.at);
+    return this.paper.test === String(liveQuiz()?.at);
   }
 
   /**
    * Reports whether the solution of a question may be shown. In practice mode, it is shown once the student answers.
    */
   #showsSolution(index: number): boolean {
-    return isOver(this.exam) || (this.exam.test === "" && this.exam.given[index] !== null);
+    return isOver(this.paper) || (this.paper.test === "" && this.paper.given[index] !== null);
   }
 
   #tick(): void {
-    this.#status.draw(this.exam);
+    this.#status.draw(this.paper);
     if (this.#drawn === "") this.#draw();
     else if (this.#drawn !== this.#phase) this.#showOutcome();
   }
 
   get #phase(): string {
-    return [isOpen(this.exam), isOver(this.exam), hasLeftClass(this.exam), this.#isInQuiz].join();
+    return [isOpen(this.paper), isOver(this.paper), hasLeftClass(this.paper), this.#isInQuiz].join();
   }
 
   /** Redraws the panel, which removes the control that has the focus, and moves the focus to the result. */
   #showOutcome(): void {
     this.#draw();
-    this.#side.querySelector<HTMLElement>(isOpen(this.exam) ? "h2" : ".sum, .handed-in")?.focus();
+    this.#side.querySelector<HTMLElement>(isOpen(this.paper) ? "h2" : ".sum, .handed-in")?.focus();
   }
 
   get #unanswered(): number {
-    return this.exam.given.filter((one) => one === null).length;
+    return this.paper.given.filter((one) => one === null).length;
   }
 
   #handIn(): void {
     const warnings: string[] = [];
     if (this.#unanswered > 0) warnings.push(`You have not answered ${count(this.#unanswered, "question")}.`);
-    if (hasOtherPaper(this.exam)) warnings.push("This paper may replace your other one, even if that is better.");
-    const mustAsk = this.exam.test !== "" && warnings.length > 0;
+    if (hasOtherPaper(this.paper)) warnings.push("This paper may replace your other one, even if that is better.");
+    const mustAsk = this.paper.test !== "" && warnings.length > 0;
     if (mustAsk && !confirm(`${warnings.join(" ")} Hand in anyway? That is final.`)) return;
-    this.#show(handIn(this.exam));
+    this.#show(handIn(this.paper));
     this.#showOutcome();
   }
 
   #draw(): void {
     this.#drawn = this.#phase;
-    const { questions, given } = this.exam,
-      done = !isOpen(this.exam),
+    const { questions, given } = this.paper,
+      done = !isOpen(this.paper),
       question = questions[this.#index]!,
       solved = this.#showsSolution(this.#index);
     const verdict = given[this.#index] === null ? "" : given[this.#index] === question.right ? "Correct." : "Wrong.";
@@ -198,7 +194,7 @@ class Exam {
       }),
     );
     this.#panel.replaceChildren(
-      ...(isOver(this.exam) ? [h("p", { class: "sum", tabindex: -1 }, this.#score)] : []),
+      ...(isOver(this.paper) ? [h("p", { class: "sum", tabindex: -1 }, this.#score)] : []),
       ...(this.#index === 0 && !done ? [h("p", { class: "intro" }, introduction)] : []),
       h("p", { class: "soft" }, this.#runLabel, ...this.#ownQuestions()),
       h("h2", { tabindex: -1 }, question.text),
@@ -226,19 +222,19 @@ class Exam {
    * them.
    */
   #ownQuestions(): (string | HTMLElement)[] {
-    const offered = this.exam.test === "" && !this.exam.own && progress().tests > 0;
+    const offered = this.paper.test === "" && !this.paper.own && progress().tests > 0;
     return offered ? [" ", h("a", { href: at("lab/#exam") }, "Use my own Raft")] : [];
   }
 
   get #score(): string {
-    const { questions, given } = this.exam,
+    const { questions, given } = this.paper,
       right = questions.filter((one, i) => one.right === given[i]).length;
     return `${right} of ${questions.length} correct.`;
   }
 
   #actions(): HTMLElement[] {
-    const { test, given } = this.exam,
-      done = !isOpen(this.exam),
+    const { test: quiz, given } = this.paper,
+      done = !isOpen(this.paper),
       last = this.#index === given.length - 1;
     const next = button("Next", () => this.#go(this.#index + 1), {
       class: last || (given[this.#index] === null && !done) ? "" : "primary",
@@ -246,26 +242,26 @@ class Exam {
     next.disabled = last; // it keeps its place, or one tap too many would press another button
     const open = this.#unanswered;
     if (!done) {
-      const label = test === "" ? "Show all solutions" : "Hand in";
+      const label = quiz === "" ? "Show all solutions" : "Hand in";
       const finish = button(label, () => this.#handIn(), { class: open === 0 ? "finish primary" : "finish" });
-      finish.disabled = test !== "" && open === given.length;
+      finish.disabled = quiz !== "" && open === given.length;
       return [
         next,
         ...(open > 0 && last ? [h("span", { class: "soft" }, `${open} unanswered`)] : []),
         ...(last || open === 0 ? [finish] : []),
       ];
     }
-    if (hasLeftClass(this.exam)) {
+    if (hasLeftClass(this.paper)) {
       const text = "You have left the class. Join it again to go on with this quiz, or to see its solutions.";
       const discard = button("Discard this paper", () => {
         const warning = "Delete your answers to this quiz? Any that have not reached your teacher are then lost.";
-        if (confirm(warning)) void this.#loadNewExam();
+        if (confirm(warning)) void this.#loadNewPaper();
       });
       return [h("p", { class: "handed-in", tabindex: -1 }, text), discard];
     }
-    const again = button("New questions", () => void this.#loadNewExam(), { class: last ? "primary" : "" });
-    if (!isOver(this.exam)) {
-      const state = this.exam.done ? "Handed in." : "Your answers are kept.";
+    const again = button("New questions", () => void this.#loadNewPaper(), { class: last ? "primary" : "" });
+    if (!isOver(this.paper)) {
+      const state = this.paper.done ? "Handed in." : "Your answers are kept.";
       const text = `${state} The solutions appear when your teacher ends the quiz.`;
       return [h("p", { class: "handed-in", tabindex: -1 }, text), ...(this.#isInQuiz ? [] : [again])];
     }
@@ -280,32 +276,32 @@ class Exam {
   }
 
   #choose(choice: number): void {
-    this.#show(answer(this.exam, this.#index, choice));
+    this.#show(answer(this.paper, this.#index, choice));
     this.#side.querySelector<HTMLElement>(".why, [aria-pressed=true]:enabled, .handed-in")?.focus();
   }
 
-  async #loadNewExam(): Promise<void> {
-    if (this.exam.own) return location.assign(at("lab/#exam"));
-    this.#show(await referenceExam());
+  async #loadNewPaper(): Promise<void> {
+    if (this.paper.own) return location.assign(at("lab/#exam"));
+    this.#show(await referencePaper());
   }
 
   #printAll(): void {
-    this.#print.replaceChildren(printable([{ name: "", questions: this.exam.questions }]));
+    this.#print.replaceChildren(printable([{ name: "", questions: this.paper.questions }]));
     print();
   }
 }
 
-/** Returns an exam about runs of the reference Raft. */
-async function referenceExam(): Promise<ExamState> {
+/** Returns a paper about runs of the reference Raft. */
+async function referencePaper(): Promise<Paper> {
   const { content } = document.querySelector<HTMLMetaElement>("meta[name=exam]")!;
   const pool = readQuestions(await (await fetch(content)).json(), maxPool);
-  const test = liveTest();
-  const questions = test ? chooseForSeat(pool, membership().seat ?? 0, test) : choose(pool, Math.random);
-  const paper = newExam(
+  const quiz = liveQuiz();
+  const questions = quiz ? chooseForSeat(pool, membership().seat ?? 0, quiz) : choose(pool, Math.random);
+  const paper = newPaper(
     questions.map((question) => shuffled(question, Math.random)),
     false,
   );
-  return storeExam(paper);
+  return storePaper(paper);
 }
 
 async function main(): Promise<void> {
@@ -317,10 +313,10 @@ async function main(): Promise<void> {
     document.body.append(printable(read));
     return;
   }
-  const kept = storedExam(),
-    test = liveTest();
-  const isOld = location.hash === "#new" || (test !== undefined && kept?.test !== String(test.at));
+  const kept = storedPaper(),
+    quiz = liveQuiz();
+  const isOld = location.hash === "#new" || (quiz !== undefined && kept?.test !== String(quiz.at));
   if (isOld) history.replaceState(null, "", location.pathname);
-  new Exam(kept && !isOld ? kept : await referenceExam());
+  new PaperPage(kept && !isOld ? kept : await referencePaper());
 }
 void main().then(storeForOffline);

@@ -8,9 +8,9 @@ import {
   hasUnsentAnswers,
   isOver,
   timeFor,
-  type ExamState,
-} from "./paper";
-import { isHandedIn, markOf } from "./result";
+  type Paper,
+} from "../../class/paper";
+import { isHandedIn, markOf } from "../../class/result";
 
 /** How long the teacher's confirmation may take before the student is warned, in milliseconds. */
 const confirmationTimeout = 1500;
@@ -26,7 +26,7 @@ export class QuizStatus {
   readonly element = h("div", {}, this.#clock, this.#timeNote, this.#elsewhere);
   readonly unsent = h("p", { class: "unsent", role: "status" });
 
-  draw(paper: ExamState): void {
+  draw(paper: Paper): void {
     say(this.#clock, clockText(paper));
     this.#announceTime(hasLeftClass(paper) ? Infinity : timeFor(paper));
     say(this.#elsewhere, elsewhereText(paper));
@@ -50,7 +50,7 @@ export class QuizStatus {
   }
 }
 
-function clockText(paper: ExamState): string {
+function clockText(paper: Paper): string {
   if (paper.test === "" || hasLeftClass(paper)) return "";
   if (isOver(paper)) return "Quiz: ended";
   const seconds = Math.ceil(timeFor(paper) / 1000);
@@ -58,7 +58,7 @@ function clockText(paper: ExamState): string {
   return `Quiz: ${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")} left`;
 }
 
-function elsewhereText(paper: ExamState): string {
+function elsewhereText(paper: Paper): string {
   const other = countedInstead(paper);
   if (isOver(paper)) return other ? `Your other paper counts, with ${markOf(other)} correct.` : "";
   if (other && isHandedIn(other)) return "You have handed in another paper. That one counts.";

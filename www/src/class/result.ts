@@ -2,6 +2,7 @@
 
 /** One version of a paper: which kinds of questions were answered correctly, and which were skipped. */
 export interface Result {
+  /** The start time of the quiz. The name of this field is stored. */
   test: string;
   /** True once the paper is submitted: handed in by the student, or collected. */
   done: boolean;

@@ -1,13 +1,13 @@
-// Keeps the results of each quiz. A student's latest result has the key "exam". It is merged into a record (papers.ts)
+// Keeps the results of each quiz. A student's latest result has the key "exam". It is merged into a record (record.ts)
 // under a key for that quiz, such as ".exam 1800000000000". A quiz is identified by its start time.
 
-import { readTest } from "../lab/exam/quiz";
-import { countAnswers, countCorrect, markOf, readResult, type Result } from "../lab/exam/result";
+import { readQuiz } from "./quiz";
+import { countAnswers, countCorrect, markOf, readResult, type Result } from "./result";
 import { merge, getValue, readQuizzes, resultPrefix } from "./facts";
-import { readRecord } from "./papers";
+import { readRecord } from "./record";
 import type { ClassState, Fact, Facts } from "./state";
 
-export { countCorrect, markOf, type Result } from "../lab/exam/result";
+export { countCorrect, markOf, type Result } from "./result";
 
 export const resultKeys = /^\.exam \d{1,16}$/;
 
@@ -68,16 +68,16 @@ function withOthers(counted: Result, others: readonly Result[], knownMarks: read
 
 /** Returns the quizzes of a class, oldest first. */
 export function quizzesOf({ said }: Pick<ClassState, "said">): string[] {
-  return readQuizzes(`${getValue(said, "exams")} ${readTest(getValue(said, "exam"))?.at ?? ""}`);
+  return readQuizzes(`${getValue(said, "exams")} ${readQuiz(getValue(said, "exam"))?.at ?? ""}`);
 }
 
 /** Returns the quizzes that a copy of a class may not have in its list. Earlier versions lost some, or had no list. */
 export function findQuizzes({ said, people }: ClassState): string[] {
-  const last = readTest(getValue(said, "exam"))?.at;
+  const last = readQuiz(getValue(said, "exam"))?.at;
   if (last === undefined) return [];
   const students = Object.values(people);
   const archived = students.flatMap((facts) => Object.keys(facts).filter(isResult).map(quizOfKey));
-  const reported = said["exams"] ? [] : students.map(latestQuizOf).filter((test) => Number(test) < last);
+  const reported = said["exams"] ? [] : students.map(latestQuizOf).filter((quiz) => Number(quiz) < last);
   return [...new Set([...archived, ...reported, String(last)])];
 }
 
@@ -88,16 +88,16 @@ export function latestQuizOf(facts: Facts): string {
 
 /**
  * Returns a student's facts with the latest result merged into the record of its quiz. A result is ignored if its quiz
- * is not in `tests`, because such a result may come from another class.
+ * is not in `quizzes`, because such a result may come from another class.
  */
-export function withResultArchived(facts: Facts, tests: readonly string[]): Facts {
-  const test = latestQuizOf(facts);
-  return tests.includes(test) ? merge(facts, { [resultPrefix + test]: facts["exam"]! }) : facts;
+export function withResultArchived(facts: Facts, quizzes: readonly string[]): Facts {
+  const quiz = latestQuizOf(facts);
+  return quizzes.includes(quiz) ? merge(facts, { [resultPrefix + quiz]: facts["exam"]! }) : facts;
 }
 
 /** Formats the start of a quiz in local time, in a sortable form: "2027-02-10 14:05". */
-export function quizTime(test: string): string {
-  const at = new Date(Number(test)),
+export function quizTime(quiz: string): string {
+  const at = new Date(Number(quiz)),
     local = new Date(at.getTime() - at.getTimezoneOffset() * 60_000);
-  return Number.isNaN(local.getTime()) ? test : local.toISOString().slice(0, 16).replace("T", " ");
+  return Number.isNaN(local.getTime()) ? quiz : local.toISOString().slice(0, 16).replace("T", " ");
 }

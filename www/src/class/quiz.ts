@@ -1,10 +1,10 @@
 // The course of a class's quiz. Its clock only closes the papers, because a page that is offline may have missed an
 // extension. The teacher ends the quiz, and that reveals the solutions.
 
-import { membership } from "../../class/entry";
+import { membership } from "./entry";
 
 /** A quiz. Its times are by the teacher's clock. */
-export interface ClassTest {
+export interface Quiz {
   /** The start, which identifies the quiz. */
   at: number;
   /** When the papers close. */
@@ -18,10 +18,10 @@ export interface ClassTest {
 /** A quiz occupies the class for at most this many milliseconds after its time is up. */
 export const quizAftermath = 60 * 60_000;
 
-export function readTest(text: string): ClassTest | undefined {
+export function readQuiz(text: string): Quiz | undefined {
   if (text === "") return undefined; // an exception is slow
   try {
-    const { at, ends, ended, order } = JSON.parse(text) as Required<ClassTest>;
+    const { at, ends, ended, order } = JSON.parse(text) as Required<Quiz>;
     if (!Number.isSafeInteger(at) || !Number.isSafeInteger(ends)) return undefined;
     return { at, ends, ...(typeof ended === "boolean" && { ended }), ...(Number.isSafeInteger(order) && { order }) };
   } catch {
@@ -29,27 +29,27 @@ export function readTest(text: string): ClassTest | undefined {
   }
 }
 
-export function orderOf(test: ClassTest | undefined): number {
-  return test?.order ?? test?.at ?? 0;
+export function orderOf(quiz: Quiz | undefined): number {
+  return quiz?.order ?? quiz?.at ?? 0;
 }
 
 /** Returns the time for answers that remains, in milliseconds. */
-export function timeLeft(test: ClassTest | undefined, now: number): number {
-  return test && !test.ended ? Math.max(0, test.ends - now) : 0;
+export function timeLeft(quiz: Quiz | undefined, now: number): number {
+  return quiz && !quiz.ended ? Math.max(0, quiz.ends - now) : 0;
 }
 
-export function hasEnded(test: ClassTest, now: number): boolean {
-  return test.ended ?? now >= test.ends;
+export function hasEnded(quiz: Quiz, now: number): boolean {
+  return quiz.ended ?? now >= quiz.ends;
 }
 
 /** Reports whether a quiz is running, or can still be extended. */
-export function isLive(test: ClassTest | undefined, now: number): boolean {
-  return test !== undefined && !hasEnded(test, now) && now < test.ends + quizAftermath;
+export function isLive(quiz: Quiz | undefined, now: number): boolean {
+  return quiz !== undefined && !hasEnded(quiz, now) && now < quiz.ends + quizAftermath;
 }
 
 /** Returns the current or most recent quiz of this student's class. */
-export function classTest(): ClassTest | undefined {
-  return readTest(membership().exam ?? "");
+export function classQuiz(): Quiz | undefined {
+  return readQuiz(membership().exam ?? "");
 }
 
 /** Returns the time by the clock of this student's teacher. */
@@ -58,7 +58,7 @@ export function classTime(): number {
 }
 
 /** Returns the quiz of this student's class while it is live. */
-export function liveTest(): ClassTest | undefined {
-  const test = classTest();
-  return isLive(test, classTime()) ? test : undefined;
+export function liveQuiz(): Quiz | undefined {
+  const quiz = classQuiz();
+  return isLive(quiz, classTime()) ? quiz : undefined;
 }

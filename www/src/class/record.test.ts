@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { markOf } from "../lab/exam/result";
+import { markOf } from "./result";
 import { merge } from "./facts";
-import { resultsOf } from "./results";
+import { resultsOf } from "./marks";
 import { random, shuffle } from "./simulation/random";
 import type { Facts } from "./state";
 

@@ -9,16 +9,16 @@
 // therefore keeps what a later merge can need. It is the JSON of the Result that counts, which earlier versions can
 // read, with the fields of History added. A plain Result is a record, too.
 
-import { countAnswers, countCorrect, isHandedIn, readResult, type Result } from "../lab/exam/result";
+import { countAnswers, countCorrect, isHandedIn, readResult, type Result } from "./result";
 import type { Fact } from "./state";
 
-type Paper = Result & { at: number };
+type Version = Result & { at: number };
 
 interface History {
   /** reached[n] is the earliest time at which a paper had more than n answers. */
   reached: number[];
   /** The first papers that were handed in, and the best ones, except for the paper that counts. */
-  others: Paper[];
+  others: Version[];
 }
 
 const maxHandedIn = 3;
@@ -33,10 +33,10 @@ const minDate = 1e6;
 const unknownTime = Number.MAX_SAFE_INTEGER;
 
 /** A paper without a date is not taken for the first. */
-const dateOf = ({ at }: Paper): number => (at < minDate ? unknownTime : at);
-const byText = (a: Paper, b: Paper): number => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1);
-const earliestFirst = (a: Paper, b: Paper): number => dateOf(a) - dateOf(b) || a.at - b.at || byText(a, b);
-const fullestFirst = (a: Paper, b: Paper): number =>
+const dateOf = ({ at }: Version): number => (at < minDate ? unknownTime : at);
+const byText = (a: Version, b: Version): number => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1);
+const earliestFirst = (a: Version, b: Version): number => dateOf(a) - dateOf(b) || a.at - b.at || byText(a, b);
+const fullestFirst = (a: Version, b: Version): number =>
   countAnswers(b) - countAnswers(a) || b.at - a.at || Number(b.done) - Number(a.done) || byText(a, b);
 
 /** Merges records of one student and one quiz. The result is "" if all of them are malformed. */
@@ -54,22 +54,22 @@ export function mergeRecords(...facts: Fact[]): string {
       ...papers.filter((paper) => countAnswers(paper) > n).map(dateOf),
     ),
   );
-  const lowersMark = (paper: Paper) =>
+  const lowersMark = (paper: Version) =>
     (reached[countAnswers(paper)] ?? Infinity) <= dateOf(paper) && countCorrect(paper) < countCorrect(best);
   const handedIn = papers.filter(isHandedIn).sort(earliestFirst).slice(0, maxHandedIn);
   const [first] = handedIn;
   const counted = first && !lowersMark(first) ? first : best;
   const others = [...new Set([...handedIn, ...ranking.slice(0, maxBest)])].filter((paper) => paper !== counted);
-  return JSON.stringify({ ...counted, reached, others } satisfies Paper & History);
+  return JSON.stringify({ ...counted, reached, others } satisfies Version & History);
 }
 
 /** Returns one version of each paper, given all versions with the fullest first. A paper never loses an answer. */
-function latestVersions(versions: readonly Paper[]): Paper[] {
+function latestVersions(versions: readonly Version[]): Version[] {
   return versions.filter((version) => version === versions.find(({ paper }) => paper === version.paper));
 }
 
 /** Parses an untrusted record. The paper that counts comes first. */
-export function readRecord([at, text]: Fact): { papers: Paper[]; reached: number[] } {
+export function readRecord([at, text]: Fact): { papers: Version[]; reached: number[] } {
   const counted = readResult(text);
   if (!counted) return { papers: [], reached: [] };
   const { others, reached } = JSON.parse(text) as Partial<History>;
