@@ -228,7 +228,7 @@ func TestSlipsOfTheFingerCostNoAnswers(t *testing.T) {
 	waitTrue(t, ann, "a question", spreadTimeout, `window.asked?.includes("Delete your answers")`)
 }
 
-func TestHandingInASecondPaperAsksFirst(t *testing.T) {
+func TestBetterOfTwoPapersCounts(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	desk := startBrowser(t, browserOptions{})
@@ -243,8 +243,6 @@ func TestHandingInASecondPaperAsksFirst(t *testing.T) {
 	ann.leaveBy(`localStorage.removeItem("tabraft.exam"), location.reload()`) // like a second device
 	waitText(t, ann, ".elsewhere", "another paper", loadTimeout)
 	ann.answerQuiz(1, 8)
-	ann.answerDialogs(false)
 	ann.clickText(".actions button", "Hand in")
-	waitTrue(t, ann, "a question", spreadTimeout, `window.asked?.includes("may replace your other one")`)
-	waitMarks(t, teacher, "Ann 8 of 8 so far another paper has 2 of 8")
+	waitMarks(t, teacher, "Ann 8 of 8 another paper has 2 of 8")
 }

@@ -108,7 +108,7 @@ test("tabs share a paper, while a second device gets a blank one and learns whic
   laptop.answer(8);
   laptop.handIn();
   await teach(end);
-  assert.deepEqual(teacher.marks, ["Ann: 7"]);
+  assert.deepEqual([teacher.marks, otherMarks(teacher)], [["Ann: 8"], ["7 of 8"]]);
 });
 
 test("worse answers on a second device lower no mark, and the row has both", async () => {

@@ -2,9 +2,9 @@
 // under a key for that quiz, such as ".exam 1800000000000". A quiz is identified by its start time.
 
 import { readQuiz } from "./quiz";
-import { countAnswers, countCorrect, markOf, readResult, type Result } from "./result";
+import { countAnswers, markOf, readResult, type Result } from "./result";
 import { merge, getValue, readQuizzes, resultPrefix } from "./facts";
-import { readRecord } from "./record";
+import { bestFirst, papersOf } from "./record";
 import type { ClassState, Fact, Facts } from "./state";
 
 export { countCorrect, markOf, type Result } from "./result";
@@ -49,14 +49,12 @@ export function bestResultsOf(rows: readonly Facts[]): Record<string, CountedRes
 }
 
 function betterOf(a: CountedResult, b: CountedResult): CountedResult {
-  const lead =
-    countCorrect(a) - countCorrect(b) || Number(a.done) - Number(b.done) || countAnswers(a) - countAnswers(b);
-  const [better, worse] = lead >= 0 ? [a, b] : [b, a];
+  const [better, worse] = bestFirst(a, b) <= 0 ? [a, b] : [b, a];
   return withOthers(better, [worse], [...a.otherMarks, ...b.otherMarks]);
 }
 
 function countedResult(record: Fact): CountedResult | undefined {
-  const [counted, ...others] = readRecord(record).papers;
+  const [counted, ...others] = papersOf(record);
   return counted && withOthers(counted, others);
 }
 

@@ -3,7 +3,7 @@
 // All tabs of a browser share one paper. Each change is made to the stored paper, and not to a tab's copy.
 
 import { membership } from "./entry";
-import { readRecord } from "./record";
+import { papersOf } from "./record";
 import { forget, remember, remembered } from "../client/web-storage";
 import { noteQuizResult, progress } from "../ui/progress";
 import type { Timeline } from "../pictures/timeline";
@@ -163,7 +163,7 @@ export function hasLeftClass({ test }: Paper): boolean {
 export function collectPaper(): void {
   const result = readResult(progress().quizResult);
   if (!result || result.done || countAnswers(result) === 0 || !isOver(result)) return;
-  noteQuizResult(JSON.stringify({ ...result, done: true, collected: true }));
+  noteQuizResult(JSON.stringify({ ...result, done: true }));
 }
 
 /** Reports whether the teacher has yet to confirm this browser's answers in the class's latest quiz. */
@@ -187,7 +187,7 @@ export function hasOtherPaper(paper: Paper): boolean {
 
 /** Returns what the teacher has of this student in the latest quiz. The paper that counts comes first. */
 function teachersPapers(): Result[] {
-  return readRecord([0, membership().counted ?? ""]).papers;
+  return papersOf([0, membership().counted ?? ""]);
 }
 
 function isOtherPaper(result: Result, { test, id }: Paper): boolean {

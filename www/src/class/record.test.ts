@@ -30,14 +30,15 @@ function marksOf(papers: readonly Facts[]): string {
 for (const [claim, history, marks] of [
   ["a blank paper replaces nothing", "+++. ....", "3 of 4"],
   ["a student may change an answer", "++.. +-..", "1 of 4"],
-  ["the first paper that is handed in is final", "+---! ++++!", "1 of 4, 4 of 4"],
-  ["that holds with open questions, too", "+...! +++. ++++", "1 of 4, 4 of 4"],
+  ["a paper that is handed in does not shut out a better one", "1+---! 2++++!", "4 of 4, 1 of 4"],
+  ["nor does it in an earlier version", "+---! ++++!", "4 of 4, 1 of 4"],
+  ["a better paper counts without being handed in", "+...! +++. ++++", "4 of 4, 1 of 4"],
   ["handing in an emptier paper lowers no mark", "+++. +...!", "3 of 4, 1 of 4"],
-  ["the fuller paper can then be finished", "+++. +...! ++++ +++-!", "3 of 4, 1 of 4"],
+  ["the fuller paper can then be finished", "1+++. 2+...! 1++++ 1+++-!", "3 of 4, 1 of 4"],
   ["a better paper that is handed in beats a fuller one", "+--- +++.!", "3 of 4, 1 of 4"],
   ["a fuller paper that is worse lowers no mark", "1++.. 2--.. 2---.", "2 of 4, 0 of 4"],
   ["each paper counts as it stands at the end", "1+++. 2++.. 1+--.", "2 of 4, 1 of 4"],
-  ["a worse paper is final once it is handed in", "1++.. 2---. 2---.!", "0 of 4, 2 of 4"],
+  ["handing in a worse paper lowers no mark", "1++.. 2---. 2---.!", "2 of 4, 0 of 4"],
   ["an emptier hand-in does not displace the best paper", "1++.. 2---- 3+...!", "2 of 4, 1 of 4, 0 of 4"],
   ["nor does a full one that follows it", "1+++. 2+...! 3----!", "3 of 4, 1 of 4, 0 of 4"],
 ] as const) {
@@ -48,8 +49,16 @@ for (const [claim, history, marks] of [
   });
 }
 
-test("a paper from a page that has not heard the teacher's clock is not taken for the first", () => {
-  assert.equal(marksOf([paper("++++!", noon), paper("+---!", 1)]), "4 of 4, 1 of 4");
+test("of two papers with the same mark, a submitted one counts", () => {
+  const papers = [paper("1++..!", noon), paper("2++--", noon + 1)];
+  assert.equal(resultsOf(papers.reduce(merge, {}))["1"]!.done, true);
+});
+
+test("in a stored record that puts the first hand-in first, the best paper counts", () => {
+  const [first, best] = ["1+---!", "2+++-!"].map((text) => JSON.parse(paper(text, noon)[".exam 1"]![1]) as object);
+  const record = { ...first, at: noon, reached: [noon, noon], others: [{ ...best, at: noon + 1, collected: true }] };
+  const result = resultsOf({ ".exam 1": [noon + 1, JSON.stringify(record)] })["1"]!;
+  assert.deepEqual([markOf(result), result.otherMarks], ["3 of 4", ["1 of 4"]]);
 });
 
 test("a malformed record changes no mark", () => {

@@ -8,8 +8,6 @@ export interface Result {
   done: boolean;
   right: Record<string, boolean>;
   open?: string[];
-  /** True if the quiz has ended before the student handed the paper in. */
-  collected?: boolean;
   /** When the student last changed the paper, by the teacher's clock. Earlier versions do not say. */
   at?: number;
   /** The same in all versions of a paper, and different on another device. Earlier versions do not say. */
@@ -19,13 +17,12 @@ export interface Result {
 export function readResult(text: string): Result | undefined {
   if (text === "") return undefined; // the board asks for each row, and an exception is slow
   try {
-    const { test, done, right, open, collected, at, paper } = JSON.parse(text) as Required<Result>;
+    const { test, done, right, open, at, paper } = JSON.parse(text) as Required<Result>;
     return {
       test: String(test),
       done: done === true,
       right: Object.fromEntries(Object.entries(right).map(([kind, is]) => [kind, is === true])),
       ...(Array.isArray(open) && { open: open.map(String) }),
-      ...(collected === true && { collected }),
       ...(Number.isSafeInteger(paper) && { paper }),
       ...(Number.isSafeInteger(at) && { at }),
     };
@@ -45,8 +42,4 @@ export function countAnswers({ right, open = [] }: Result): number {
 /** Returns the mark: "7 of 8". */
 export function markOf(result: Result): string {
   return `${countCorrect(result)} of ${Object.keys(result.right).length}`;
-}
-
-export function isHandedIn(result: Result): boolean {
-  return result.done && !result.collected && countAnswers(result) > 0;
 }

@@ -6,7 +6,6 @@ import { maxFacts, merge, put, readFacts, renew, resultPrefix, getValue, select,
 import { claimName, nameOf } from "./labels";
 import { studentKeys, type StudentMessage, type TeacherMessage } from "./member";
 import { normalizeName } from "./names";
-import { isOutdatedCopy } from "./record";
 import type { Peer } from "./peer";
 import { latestQuizOf, quizOfKey, quizzesOf, resultKeys } from "./marks";
 import { isEvictable, maxStudents, mergeClass, rowOf } from "./stored-class";
@@ -86,11 +85,9 @@ export class Roster {
   /** Returns the facts of a student's message that may enter the class. */
   #admitted(known: Facts, told: Facts, papers: unknown): Facts {
     const fits = Object.keys({ ...known, ...told }).filter((key) => !key.startsWith(".")).length <= maxFacts;
-    const record = known[resultPrefix + latestQuizOf(told)];
-    const isOutdated = !papers && record !== undefined && isOutdatedCopy(told["exam"]!, record);
     const quizzes = quizzesOf(this);
     return {
-      ...select(told, (key) => (key === "exam" ? !isOutdated : fits || key in known)),
+      ...select(told, (key) => key === "exam" || fits || key in known),
       ...select(readFacts(papers, resultKeys), (key) => quizzes.includes(quizOfKey(key))),
     };
   }

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { countAnswers, countCorrect, isHandedIn, readResult, type Result } from "../result";
+import { countCorrect, readResult, type Result } from "../result";
 import { noteLab, noteLesson, progress } from "../../ui/progress";
 import { progressCsv, studentsOf, type Student } from "../board";
 import { quizzesOf } from "../marks";
@@ -27,7 +27,7 @@ interface Board {
 const boardOf = (tab: TeacherTab): Board => tab.run(({ room }) => ({ quizzes: room.quizzes, people: room.people }));
 const countsOf = (row: Student) => [row.lessons.length, row.tests.length, row.serviceTests["E"] ?? 0];
 
-/** Nobody changes an answer in these histories, so only a paper that is handed in may lower a mark. */
+/** Nobody changes an answer in these histories, so no mark may fall. */
 function assertNothingIsLost(before: Board, after: Board): void {
   for (const quiz of before.quizzes) assert.ok(after.quizzes.includes(quiz), "a quiz has vanished");
   for (const old of before.people) {
@@ -40,21 +40,9 @@ function assertNothingIsLost(before: Board, after: Board): void {
     for (const [quiz, was] of Object.entries(old.results)) {
       const is: Result | undefined = row.results[quiz];
       assert.ok(is, "a paper has vanished");
-      const isFinal = isHandedIn(is) && (is.at! <= was.at! || countAnswers(is) >= countAnswers(was));
-      assert.ok(countCorrect(is) >= countCorrect(was) || isFinal, "a mark has gone down");
+      assert.ok(countCorrect(is) >= countCorrect(was), "a mark has gone down");
     }
   }
-}
-
-/** Returns the mark of a teacher who has seen each version of a student's papers at the moment it was written. */
-function expectedMark(versions: readonly Result[]): number {
-  const best = Math.max(0, ...versions.map(countCorrect));
-  let mostAnswers = 0;
-  for (const version of [...versions].sort((a, b) => a.at! - b.at!)) {
-    if (isHandedIn(version)) return countAnswers(version) >= mostAnswers ? countCorrect(version) : best;
-    mostAnswers = Math.max(mostAnswers, countAnswers(version));
-  }
-  return best;
 }
 
 class History {
@@ -193,7 +181,7 @@ for (let seed = firstSeed; seed < firstSeed + histories; seed++) {
       assert.equal(serviceTests["E"] ?? 0, history.serviceTests.get(id));
       for (const quiz of board.quizzes) {
         const versions = history.versions.filter((version) => version.id === id && version.test === quiz);
-        assert.equal(results[quiz] ? countCorrect(results[quiz]) : 0, expectedMark(versions));
+        assert.equal(results[quiz] ? countCorrect(results[quiz]) : 0, Math.max(0, ...versions.map(countCorrect)));
       }
     }
     for (let n = 0; n < 3; n++) {

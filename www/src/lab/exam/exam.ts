@@ -18,7 +18,6 @@ import {
   answer,
   handIn,
   hasLeftClass,
-  hasOtherPaper,
   isOpen,
   isOver,
   isSamePaper,
@@ -163,11 +162,8 @@ class PaperPage {
   }
 
   #handIn(): void {
-    const warnings: string[] = [];
-    if (this.#unanswered > 0) warnings.push(`You have not answered ${count(this.#unanswered, "question")}.`);
-    if (hasOtherPaper(this.paper)) warnings.push("This paper may replace your other one, even if that is better.");
-    const mustAsk = this.paper.test !== "" && warnings.length > 0;
-    if (mustAsk && !confirm(`${warnings.join(" ")} Hand in anyway? That is final.`)) return;
+    const warning = `You have not answered ${count(this.#unanswered, "question")}. Hand in anyway? That is final.`;
+    if (this.paper.test !== "" && this.#unanswered > 0 && !confirm(warning)) return;
     this.#show(handIn(this.paper));
     this.#showOutcome();
   }

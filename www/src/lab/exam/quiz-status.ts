@@ -10,7 +10,7 @@ import {
   timeFor,
   type Paper,
 } from "../../class/paper";
-import { isHandedIn, markOf } from "../../class/result";
+import { markOf } from "../../class/result";
 
 /** How long the teacher's confirmation may take before the student is warned, in milliseconds. */
 const confirmationTimeout = 1500;
@@ -61,9 +61,6 @@ function clockText(paper: Paper): string {
 function elsewhereText(paper: Paper): string {
   const other = countedInstead(paper);
   if (isOver(paper)) return other ? `Your other paper counts, with ${markOf(other)} correct.` : "";
-  if (other && isHandedIn(other)) return "You have handed in another paper. That one counts.";
   // To say which paper is better would give the solutions away.
-  return hasOtherPaper(paper) && !paper.done
-    ? "You have begun another paper. The better one counts, unless you hand one in."
-    : "";
+  return hasOtherPaper(paper) ? "You have another paper. The better one counts." : "";
 }
