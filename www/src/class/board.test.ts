@@ -6,8 +6,10 @@ import { Activities } from "./activities";
 import { preloadText, studentsOf } from "./board";
 import type { Classroom } from "./classroom";
 import { courseOf, headingOf, pathOf } from "./course";
+import { progressCsv } from "./export";
 import { getValue } from "./facts";
 import { headline, problemsOf, statusText } from "./help";
+import { quizzesOf } from "./marks";
 import { inClassCluster } from "./member";
 import { Roster } from "./roster";
 import { countsNote, courseInUse, scoresOf } from "./standing";
@@ -312,4 +314,46 @@ test("a poll, a quiz or sending the class announces that the class has moved on,
     await start(activities);
     assert.equal(listener.mock.callCount(), 1, name);
   }
+});
+
+/** Returns the rows of the export, each by the titles of its columns. */
+function exportOf({ room, roster }: ReturnType<typeof classOf>): Record<string, string>[] {
+  const lines = progressCsv(room.people, course, quizzesOf(roster)).trim().split("\r\n");
+  const [titles, ...rows] = lines.map((line) => line.slice(1, -1).split('","'));
+  return rows.map((row) => Object.fromEntries(row.map((cell, i) => [titles![i]!, cell])));
+}
+
+test("the export says what the board says about a student who has done everything", () => {
+  const steps = course.filter(({ kind }) => kind !== "part").map(({ id }) => id);
+  const tests = ["A1", "A2", "B1", "C1", "D1", "OfAnotherYear"].map((id) => `test ${id}`);
+  const everything = Object.fromEntries([...steps, ...tests].map((key) => [key, "done"]));
+  const lecture = classOf({ Ann: { ...everything, "part E": "2", number: " 007 " }, Bob: {}, Cleo: {} });
+  lecture.roster.broadcast("exam", JSON.stringify({ at: noon, ends: noon }), noon);
+  const paper = (done: boolean) => JSON.stringify({ test: String(noon), done, right: { votes: true, logs: false } });
+  lecture.report("Ann", { exam: paper(true) });
+  lecture.report("Bob", { exam: paper(false) });
+
+  const [ann, bob, cleo] = exportOf(lecture);
+  const { lessons, gaps, tests: passed } = scoresOf(lecture.room.people[0]!, course);
+  assert.deepEqual([lessons.done, gaps.done, passed.done], [lessons.of, gaps.of, passed.of]);
+  assert.deepEqual(Object.entries(ann!), [
+    ["Name", "Ann"],
+    ["Lessons", String(lessons.done)],
+    ["Gaps", String(gaps.done)],
+    ["Tests", String(passed.done)],
+    ["Lessons done", "1 2 3"], // the third lesson's id is 105
+    ["Gaps filled", "1 2 3"],
+    ["Tests passed", "A1 A2 B1 C1 D1"],
+    ["Questions right", "1"],
+    ["of", "2"],
+    ["Student number", "007"],
+    ["Tests passed in part E", "2"],
+    ["Quiz submitted", "yes"],
+  ]);
+  assert.deepEqual([bob!["Questions right"], bob!["Quiz submitted"], cleo!["Quiz submitted"]], ["1", "no", ""]);
+});
+
+test("the export escapes a name or a number that looks like a formula", () => {
+  const [row] = exportOf(classOf({ Ann: { name: '=HYPERLINK("x")', number: "+1" } }));
+  assert.deepEqual([row!["Name"], row!["Student number"]], [`'=HYPERLINK(""x"")`, "'+1"]);
 });

@@ -1,4 +1,4 @@
-// Derives the students' rows from the roster, and from them the poll's votes, the common mistakes and the export.
+// Derives the students' rows from the roster, and from them the poll's votes and the common mistakes.
 
 import { count, formatList } from "../ui/labels";
 import type { Failure } from "../ui/progress";
@@ -9,7 +9,7 @@ import { destinationOf } from "./member";
 import { normalizeName } from "./names";
 import { unknownText } from "./question";
 import { sessionGap } from "./roster";
-import { bestResultsOf, countCorrect, quizTime, type CountedResult, type Result } from "./marks";
+import { bestResultsOf, type CountedResult, type Result } from "./marks";
 import { rowOf } from "./stored-class";
 import type { ClassState, Facts } from "./state";
 
@@ -301,42 +301,4 @@ export function projectorPoll(poll: Poll): Poll {
   if (poll.right !== undefined) return poll;
   const choices = poll.choices.filter(({ text }) => text !== unknownText).map(({ text }) => ({ text, people: 0 }));
   return { ...poll, choices };
-}
-
-/** Returns the class's progress as CSV, with two columns per quiz. Texts are escaped so that a spreadsheet does not
- * evaluate them as formulas. */
-export function progressCsv(people: readonly Student[], quizzes: readonly string[] = []): string {
-  const columns = quizzes.length > 0 ? quizzes : [""];
-  const plain = (text: string) => (/^[=+\-@\t\r\n|%]/.test(text) ? `'${text}` : text),
-    cell = (text: string | number) => `"${String(text).replaceAll('"', '""')}"`;
-  const rows = people.map(({ name, number, lessons, gaps, tests, results }) => [
-    plain(name),
-    lessons.length,
-    gaps.length,
-    tests.length,
-    lessons.join(" "),
-    gaps.join(" "),
-    tests.join(" "),
-    ...columns
-      .map((quiz) => results[quiz])
-      .flatMap<string | number>((result) =>
-        result ? [countCorrect(result), Object.keys(result.right).length] : ["", ""],
-      ),
-    plain(number),
-  ]);
-  const titles = [
-    "Name",
-    "Lessons",
-    "Gaps",
-    "Tests",
-    "Lessons done",
-    "Gaps filled",
-    "Tests passed",
-    ...columns.flatMap((quiz, i) => [
-      columns.length > 1 ? `Questions right in quiz ${i + 1} (${quizTime(quiz)})` : "Questions right",
-      "of",
-    ]),
-    "Student number",
-  ];
-  return [titles, ...rows].map((row) => `${row.map(cell).join(",")}\r\n`).join("");
 }

@@ -4,7 +4,7 @@ import { button, download, h, popover } from "../ui/dom";
 import { count } from "../ui/labels";
 import type { Activities } from "./activities";
 import { showDisclosure } from "./disclosure-dialog";
-import { progressCsv } from "./board";
+import { progressCsv } from "./export";
 import type { Classroom } from "./classroom";
 import {
   codeOfClass,
@@ -38,8 +38,10 @@ export function classMenu(
     }),
     button("Open a file", () => pick.click()),
     button("Export progress as CSV", () => {
+      const { course } = activities;
+      if (course.length === 0) return report("The export needs the activities, which have not loaded yet.");
       room.refresh();
-      download(`${fileName()}.csv`, `\ufeff${progressCsv(room.people, room.quizzes)}`, "text/csv");
+      download(`${fileName()}.csv`, `\ufeff${progressCsv(room.people, course, room.quizzes)}`, "text/csv");
     }),
     button("Start a new class", () => switchClass(room)),
     ...storedClasses()

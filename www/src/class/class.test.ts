@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { toLink } from "../ui/bytes";
-import { countVotes, projectorMistakes, progressCsv, mistakeText, mistakes, nameOnBoard, studentsOf } from "./board";
+import { countVotes, projectorMistakes, mistakeText, mistakes, nameOnBoard, studentsOf } from "./board";
+import { progressCsv } from "./export";
 import { merge, put, readFacts } from "./facts";
 import { codeOfClass, newClass, readClass, writeClass } from "./storage";
 import { Member, newMembership, studentKeys, type MembershipStorage } from "./member";
@@ -327,22 +328,6 @@ test("a class file round-trips, and other files are rejected", () => {
   }
 });
 
-test("the CSV export escapes a name that looks like a formula", () => {
-  const roster = classOf({
-    [ann]: factsAt({
-      name: [0, '=HYPERLINK("x")'],
-      number: [0, " 00123 "],
-      "lesson 1": [1, "done"],
-      "lesson 12": [1, "done"],
-      "test Backup2B": [1, "done"],
-    }),
-  });
-  assert.equal(
-    progressCsv(studentsOf(roster, roster.present, noon)).split("\r\n")[1],
-    `"'=HYPERLINK(""x"")","2","0","1","1 12","","Backup2B","","","00123"`,
-  );
-});
-
 /** Returns a student's result for a quiz that started some minutes after noon. */
 const quizResult = (minutes: number, right: boolean) =>
   factsAt({
@@ -352,13 +337,19 @@ const startQuiz = (roster: Roster, minutes: number) => {
   const at = noon + minutes * minute;
   roster.broadcast("exam", JSON.stringify({ at, ends: at + minute }), at);
 };
-/** Returns the quiz columns of each row of the CSV export. */
+/** Returns the marks in each row of the CSV export. */
 const quizCells = (roster: Roster) =>
-  progressCsv(studentsOf(roster, roster.present, noon), quizzesOf(roster))
+  progressCsv(studentsOf(roster, roster.present, noon), [], quizzesOf(roster))
     .trim()
     .split("\r\n")
     .slice(1)
-    .map((row) => row.replaceAll('"', "").split(",").slice(7, -1).join());
+    .map((row) =>
+      row
+        .replaceAll('"', "")
+        .split(",")
+        .slice(7, 7 + 2 * quizzesOf(roster).length)
+        .join(),
+    );
 
 test("each quiz keeps its own results, which survive saving to a file", () => {
   const roster = classOf({ [ann]: factsAt({ name: [0, "Ann"] }), [bob]: factsAt({ name: [0, "Bob"] }) });

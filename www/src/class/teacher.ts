@@ -11,6 +11,7 @@
 //   course.ts       the lessons, gaps and parts to which a class can be sent
 //   board.ts        derives the students' rows; standing.ts how far they have come, and help.ts who needs help
 //   activities.ts   what the whole class does, including polls and quizzes; cluster.ts forms a cluster of all phones
+//   export.ts       the board as CSV
 //   teacher.ts, projector.ts, join.ts   the pages
 //   simulation/     tests the board with simulated classes
 

@@ -7,12 +7,14 @@ import { test } from "node:test";
 
 import { countCorrect, readResult, type Result } from "../result";
 import { noteLab, noteLesson, progress } from "../../ui/progress";
-import { progressCsv, studentsOf, type Student } from "../board";
+import { studentsOf, type Student } from "../board";
+import { progressCsv } from "../export";
 import { quizzesOf } from "../marks";
 import { Roster } from "../roster";
 import { readClass } from "../storage";
 import { Browser } from "./browsers";
 import { emptyClass, identities, Lecture, StudentTab, TeacherTab } from "./lecture";
+import { course } from "./pages";
 import { random, shuffle } from "./random";
 
 const steps = 150;
@@ -163,7 +165,7 @@ class History {
 /** Returns all that a board says about achievements. */
 function textOf({ people, quizzes }: Board): string {
   const details = people.map((row) => [countsOf(row), quizzes.map((quiz) => row.results[quiz])]);
-  return progressCsv(people, quizzes) + JSON.stringify(details);
+  return progressCsv(people, course, quizzes) + JSON.stringify(details);
 }
 
 // To repeat history 13: make test-pages RUN=simulation/marks SEED=13 ROUNDS=1
