@@ -40,8 +40,6 @@ export class Activities {
   readonly outcome = new Emitter<string>();
   /** Fires when the class gets something new to look at: a destination, a poll, or its answer. */
   readonly movedOn = new Emitter();
-  /** The latest value of `current` that was defined. */
-  #last: Activity | undefined;
 
   /** stage is the simulator, which supplies the lessons and their questions. */
   constructor(
@@ -52,9 +50,16 @@ export class Activities {
   /** Sends all students to a destination: see "go" in member.ts. An open poll would cover it, so the poll ends. */
   sendTo(destination: string): void {
     this.room.refresh();
+    this.#send(destination, this.current);
+  }
+
+  /** `from` is the activity that the class leaves. */
+  #send(destination: string, from: Activity | undefined): void {
     if (this.timeLeft === 0) this.endQuiz(); // its students may still wait for the solutions
     for (const key of ["ask", "answer"]) if (this.room.broadcastValue(key)) this.room.broadcast(key, "");
     this.room.broadcast("go", destination);
+    const last = findActivity(this.course, destination) ?? from;
+    if (last) this.room.broadcast("last", last.id);
     this.#uncover();
     this.outcome.emit("");
   }
@@ -81,8 +86,8 @@ export class Activities {
 
   /** The activity to suggest next. After a quiz or a cluster, the class continues where it was. */
   get next(): Activity | undefined {
-    this.#last = this.current ?? this.#last;
-    return nextActivity(this.room.people, this.course, this.#last);
+    const last = this.current ?? findActivity(this.course, this.room.broadcastValue("last"));
+    return nextActivity(this.room.people, this.course, last);
   }
 
   /** What the class is doing, and how far it has come. The first total is about that activity itself. */
@@ -160,8 +165,9 @@ export class Activities {
       return;
     }
     const at = Date.now();
+    const from = this.current;
     this.#setQuiz({ at, ends: at + quizDuration, ended: false, order: Math.max(at, orderOf(this.quiz) + 1) });
-    this.sendTo("exam");
+    this.#send("exam", from);
   }
 
   /** Ends the quiz, which collects the papers and shows the solutions. */

@@ -14,6 +14,7 @@ import { inClassCluster } from "./member";
 import { Roster } from "./roster";
 import { countsNote, courseInUse, scoresOf } from "./standing";
 import type { Facts } from "./state";
+import { newClass, readClass, writeClass } from "./storage";
 
 const minute = 60_000;
 const noon = 1.8e12;
@@ -357,3 +358,20 @@ test("the export escapes a name or a number that looks like a formula", () => {
   const [row] = exportOf(classOf({ Ann: { name: '=HYPERLINK("x")', number: "+1" } }));
   assert.deepEqual([row!["Name"], row!["Student number"]], [`'=HYPERLINK(""x"")`, "'+1"]);
 });
+
+for (const [what, interrupt] of Object.entries({
+  quiz: (activities: Activities) => activities.startQuiz(),
+  cluster: (activities: Activities) => activities.sendTo("room room=amber-otter-42"),
+})) {
+  test(`a page that reloads during a ${what} suggests what follows the class's last activity`, (t) => {
+    const { room, roster, clock, activities, report } = classOf({ Ann: { place: "gap 1" } });
+    t.mock.method(Date, "now", () => clock.now);
+    interrupt(activities);
+    clock.now++;
+    report("Ann", { place: "" });
+    roster.said = readClass(writeClass({ ...newClass(), said: roster.said })).said;
+    const reloaded = new Activities(room as unknown as Classroom, new Promise(() => {}));
+    reloaded.course = course;
+    assert.equal(reloaded.next?.id, "gap 2");
+  });
+}

@@ -52,6 +52,7 @@ export const studentKeys =
 /** The keys that the teacher broadcasts:
  *
  *   go      a navigation command: an Activity's id (course.ts), "exam", or "room " and the fragment of an invitation
+ *   last    the id of the class's latest Activity, from which it continues after a quiz or a cluster
  *   pause   "on" while the class is paused
  *   tells   the disclosure Plan as JSON (ui/disclosure.ts), or "" to show everything
  *   exam    the current quiz, a Quiz as JSON (quiz.ts)
@@ -59,7 +60,7 @@ export const studentKeys =
  *   ask     a Question as JSON, while the poll is open
  *   answer  the same Question with its answer, while that is shown
  */
-export const teacherKeys = /^(?:go|pause|tells|exams?|ask|answer)$/;
+export const teacherKeys = /^(?:go|last|pause|tells|exams?|ask|answer)$/;
 
 /** The activity of a student whose page is a server in the class's cluster. The value is stored, so it must not
  * change. */
