@@ -184,3 +184,48 @@ func TestBoardFitsALaptopWhenManyFail(t *testing.T) {
 		})()`)
 	}
 }
+
+// The teacher has two tabs with one section, and a third with another.
+func TestTeachersTabsKeepToTheirClasses(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	s, desk := startServer(t), startBrowser(t, browserOptions{})
+	monday, link := desk.openClass(s.url)
+	code := waitText(t, monday, ".letters", " ", loadTimeout)
+	again, _ := desk.openClass(s.url)
+	tuesday, _ := desk.openClass(s.url)
+	tuesday.clickText("tabraft-header summary", "Class")
+	tuesday.leaveBy(firstWithText("tabraft-header button", "Start a new class") + ".click()")
+	var otherLink string
+	tuesday.eval("classroom.link()", &otherLink)
+	monday.front()
+	projector := desk.adopt(newTab(t, desk.pages, func() { monday.clickText("button", "Open the projector") }))
+	waitText(t, projector, ".letters", code, loadTimeout)
+
+	projector.eval(`void (window.codes = new Set(), new MutationObserver(([{ target }]) => codes.add(target.textContent))
+		.observe(document.querySelector(".letters"), { childList: true, characterData: true, subtree: true }))`, nil)
+	enterName(desk.openAs(strings.Replace(otherLink, "/learn/", "/lab/exam/", 1)), "Bob")
+	waitRows(t, tuesday, "Bob")
+	// A tab posts its picture when that changes, and never in reply to another tab's.
+	again.eval(`((post) => void (window.posts = [], BroadcastChannel.prototype.postMessage = function (message) {
+		posts.push(JSON.stringify(message));
+		post.call(this, message);
+	}))(BroadcastChannel.prototype.postMessage)`, nil)
+	enterName(desk.openAs(strings.Replace(link, "/learn/", "/lab/exam/", 1)), "Ann")
+	waitRows(t, monday, "Ann")
+	waitRows(t, again, "Ann")
+	waitText(t, projector, ".here", "1 student", spreadTimeout)
+	waitTrue(t, again, "no picture to be repeated", spreadTimeout, `posts.every((post, i) => post !== posts[i - 1])`)
+	waitTrue(t, projector, "no other code", spreadTimeout, `codes.size === 0 || [...codes]`)
+
+	tuesday.eval(`localStorage["tabraft.teacher"] = "another"`, nil) // as when a busy section is stored
+	tuesday.reload()
+	waitRows(t, tuesday, "Bob")
+
+	monday.front()
+	monday.answerDialogs(true)
+	monday.clickText("tabraft-header summary", "Class")
+	monday.leaveBy(firstWithText("tabraft-header button", "Delete from this browser") + ".click()")
+	waitTrue(t, again, "the second tab to leave the class", loadTimeout,
+		fmt.Sprintf(`classroom.link() !== %q && !Object.values(localStorage).join().includes('"Ann"')`, link))
+}

@@ -7,11 +7,11 @@ import { showDisclosure } from "./disclosure-dialog";
 import { progressCsv } from "./export";
 import type { Classroom } from "./classroom";
 import {
+  addClass,
+  chooseClass,
   codeOfClass,
   maxFileSize,
   deleteClass,
-  storeClass,
-  storedClass,
   storedClasses,
   newClass,
   readClass,
@@ -20,6 +20,7 @@ import {
 import { formatCode } from "./crypto";
 
 const deleteWarning = "Delete this class with all names and progress? Only a saved file can restore it.";
+const makeSpace = "Save your other classes as files, and delete them from this browser.";
 
 /** Returns the menu and its hidden file input. `report` shows the outcome of an action. */
 export function classMenu(
@@ -43,13 +44,15 @@ export function classMenu(
       room.refresh();
       download(`${fileName()}.csv`, `\ufeff${progressCsv(room.people, course, room.quizzes)}`, "text/csv");
     }),
-    button("Start a new class", () => switchClass(room)),
+    button("Start a new class", () => {
+      const added = newClass();
+      if (addClass(added)) switchClass(room, codeOfClass(added));
+      else report(`This browser cannot hold another class. ${makeSpace}`);
+    }),
     ...storedClasses()
       .filter(({ code }) => code !== room.code)
       .map(({ code, people }) =>
-        button(`Switch to ${formatCode(code)} (${count(people, "student")})`, () =>
-          switchClass(room, storedClass(code)),
-        ),
+        button(`Switch to ${formatCode(code)} (${count(people, "student")})`, () => switchClass(room, code)),
       ),
     button("Delete from this browser", () => {
       if (!confirm(deleteWarning)) return;
@@ -68,12 +71,16 @@ export function classMenu(
 
 async function open(room: Classroom, file: File, report: (text: string) => void): Promise<void> {
   try {
-    if (file.size > maxFileSize) throw new Error("it is too large for a class file");
+    if (file.size > maxFileSize) throw new Error("it is too large for a browser");
     const kept = readClass(await file.text());
-    if (codeOfClass(kept) !== room.code) switchClass(room, kept);
-    else {
+    const code = codeOfClass(kept);
+    if (code === room.code) {
       room.add(kept);
       report(`${file.name} was merged into this class.`);
+    } else if (addClass(kept)) {
+      switchClass(room, code);
+    } else {
+      report(`${file.name} cannot be opened: this browser cannot hold it. ${makeSpace}`);
     }
   } catch (error) {
     report(`${file.name} cannot be opened: ${(error as Error).message}.`);
@@ -81,8 +88,8 @@ async function open(room: Classroom, file: File, report: (text: string) => void)
 }
 
 /** Switches this page to another class. The current one remains stored in this browser. */
-function switchClass(room: Classroom, kept = newClass()): void {
+function switchClass(room: Classroom, code: string): void {
   room.end();
-  void storeClass(kept, codeOfClass(kept)); // the next page warns if the storage fails
+  chooseClass(code);
   location.reload();
 }

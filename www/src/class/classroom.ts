@@ -7,7 +7,7 @@ import { signalAddress } from "../ui/site";
 import { nameOnBoard, studentsOf, type Student } from "./board";
 import { getValue } from "./facts";
 import { quizzesOf } from "./marks";
-import { onStored, storeClass, storedClass } from "./storage";
+import { deleteClass, isDeleted, onStored, storeClass, storedClass } from "./storage";
 import { Roster } from "./roster";
 import { newIncarnation } from "./peer";
 import { codeOf, idOf, keysOf, Cipher, roomOf, readKey, splitSender } from "./crypto";
@@ -33,6 +33,8 @@ export class Classroom {
   readonly publicKey: Uint8Array;
   /** Fires when the page needs a redraw. */
   readonly changed = new Emitter();
+  /** Fires when another tab has deleted the class. This object has then disconnected, and stores nothing more. */
+  readonly deleted = new Emitter();
   /** True from a failed or lost connection to the signaling server until the next one succeeds. */
   unreachable = false;
   /** False once the browser has failed to store the class. It may not write localStorage again until it restarts. */
@@ -90,6 +92,7 @@ export class Classroom {
    * command and each export begins with this.
    */
   refresh(): void {
+    this.#followDeletion();
     const stored = storedClass(this.code);
     if (stored) this.#roster.add(stored);
     this.changed.emit();
@@ -249,7 +252,16 @@ export class Classroom {
     this.changed.emit();
   }
 
+  #followDeletion(): void {
+    if (this.#ended || !isDeleted(this.code)) return;
+    this.#ended = true;
+    this.#signaling.end();
+    deleteClass(this.code); // this tab may have stored the class again before it learned of the deletion
+    this.deleted.emit();
+  }
+
   #save(): void {
+    this.#followDeletion();
     if (this.#ended) return;
     clearTimeout(this.#saveTimer);
     this.#saveTimer = 0;

@@ -10,7 +10,7 @@ import { maxQuizzes } from "./facts";
 import { isStuck } from "./help";
 import { destinationOf } from "./member";
 import { emptyClass, identities, Lecture, StudentTab, TeacherTab } from "./simulation/lecture";
-import { writeClass } from "./storage";
+import { addClass, deleteClass, readClass, storedClass, writeClass } from "./storage";
 
 const minute = 60_000;
 const week = 7 * 24 * 60 * minute;
@@ -322,4 +322,36 @@ test("a file of an earlier version keeps its labels, and gets back a lost quiz a
   assert.deepEqual(teacher.marks, ["Wei: - -", "Wei 2: 0? -"]);
   teacher.openFile(writeClass({ ...emptyClass, said, people }));
   assert.deepEqual(teacher.marks, ["Wei: - -", "Wei 2: 1 -"]);
+});
+
+for (const isFrozen of [false, true]) {
+  test(`a second tab that is ${isFrozen ? "frozen" : "awake"} does not bring a deleted class back, but its file does`, () => {
+    const { lecture, teacher } = classOf("Ann");
+    const { code } = teacher.room;
+    const file = teacher.saveFile();
+    const other = new TeacherTab(lecture, teacher.browser);
+    const isStored = () => teacher.browser.localStorage.getItem(`tabraft.teacher.${code}`) !== null;
+    let deletions = 0;
+    other.room.deleted.on(() => deletions++);
+    teacher.run(({ room }) => {
+      room.end();
+      deleteClass(code);
+    });
+    if (!isFrozen) other.notifyStored();
+    other.run(({ page }) => page.close());
+    assert.deepEqual([isStored(), deletions], [false, 1]);
+
+    teacher.run(() => addClass(readClass(file)));
+    teacher.reload();
+    assert.deepEqual(teacher.marks, ["Ann:"]);
+  });
+}
+
+test("an open tab stores a class again that the browser has lost", () => {
+  const { teacher } = classOf("Ann");
+  const { code } = teacher.room;
+  teacher.browser.localStorage.removeItem(`tabraft.teacher.${code}`);
+  teacher.notifyStored();
+  teacher.reload();
+  assert.equal(Object.keys(teacher.run(() => storedClass(code))!.people).length, 1);
 });

@@ -3,7 +3,10 @@
 import type { Timeline } from "../pictures/timeline";
 import type { ProjectorState } from "./board";
 
-export const projectorChannel = "tabraft.projector";
+/** Each class has its own channel. All of its teacher's tabs and projectors are on it, and get each other's messages. */
+export function projectorChannel(code: string): BroadcastChannel {
+  return new BroadcastChannel(`tabraft.projector.${code}`);
+}
 
 /** A message to the projector: its new state, a test run to show, or the command to close that run. */
 export type ToProjector =

@@ -12,10 +12,14 @@ import { showAddress } from "./address";
 import { mistakeText, type Poll, type ProjectorState, type StepTotal } from "./board";
 import { capitalize } from "./course";
 import { projectorChannel, type ToProjector, type ToTeacher } from "./projector-channel";
+import { chosenCode } from "./storage";
 
 applyTheme();
 
-const channel = new BroadcastChannel(projectorChannel);
+// The address names the class. Without that, the projector stays with the class that was used last when it opened.
+if (location.hash === "") history.replaceState(null, "", `#${chosenCode()}`);
+addEventListener("hashchange", () => location.reload());
+const channel = projectorChannel(location.hash.slice(1));
 const ask = (message: ToTeacher) => channel.postMessage(message);
 const code = h("div", { class: "code" }),
   address = h("strong", { class: "address", translate: "no" }),
@@ -45,10 +49,10 @@ onShortcut(({ key }) => {
   if (key === "Escape") closeRun();
 });
 
-channel.onmessage = ({ data }: MessageEvent<ToProjector>) => {
+channel.onmessage = ({ data }: MessageEvent<ToProjector | ToTeacher>) => {
   if ("picture" in data) draw(data.picture);
   else if ("closeRun" in data) closeRun();
-  else {
+  else if ("run" in data) {
     ask({ received: true });
     openRun(data.run.title, data.run.story);
   }

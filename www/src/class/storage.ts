@@ -1,7 +1,7 @@
 // Stores classes in the teacher's browser and in files.
 
 import { toLink } from "../ui/bytes";
-import { remember, remembered } from "../client/web-storage";
+import { forget, remember, remembered, rememberedInTab, rememberInTab } from "../client/web-storage";
 import { Database } from "../lab/workspace/indexed-db";
 import { maxFacts, readFacts } from "./facts";
 import { studentKeys, teacherKeys } from "./member";
@@ -12,6 +12,13 @@ import { codeOf, keysOf, readKey } from "./crypto";
 
 /** The localStorage key of the code of the class used last. Each class is stored under `${key}.${code}`. */
 const key = "tabraft.teacher";
+/** The sessionStorage key of the code of this tab's class. */
+const tabKey = "tabraft/teacher";
+/**
+ * Marks a class that the teacher has deleted, so that no other tab stores it again. A class that is merely missing is
+ * stored again, because a browser that is short of space also deletes data.
+ */
+const deletedKey = (code: string): string => `tabraft.deleted-class.${code}`;
 /** The maximum size of a class file, in bytes. */
 export const maxFileSize = 8 << 20;
 
@@ -55,8 +62,19 @@ export function codeOfClass({ secret }: Pick<StoredClass, "secret">): string {
   return codeOf(keysOf(readKey(secret)).publicKey);
 }
 
-/** Returns the stored class with a code, by default the one used last. */
-export function storedClass(code = remembered(key)): StoredClass | undefined {
+/** Returns the code of this tab's class, or else of the class used last, or "". */
+export function chosenCode(): string {
+  return rememberedInTab()[tabKey] ?? remembered(key) ?? "";
+}
+
+/** Makes this tab, and new ones, open the class with a code. */
+export function chooseClass(code: string): void {
+  rememberInTab(tabKey, code);
+  remember(key, code);
+}
+
+export function storedClass(code: string): StoredClass | undefined {
+  if (isDeleted(code)) return undefined;
   try {
     return readClass(remembered(`${key}.${code}`) ?? "");
   } catch {
@@ -78,21 +96,49 @@ export function storedClasses(): { code: string; people: number }[] {
     .map((code) => ({ code, people: Object.keys(storedClass(code)?.people ?? {}).length }));
 }
 
-/**
- * Stores a class at once, merged with any changes that another tab has stored. Resolves to false if the browser
- * refuses, or if the disk has no room for the class.
- */
+/** Stores a new class, or one from a file, also if it was deleted. Returns false if the browser cannot hold it. */
+export function addClass(kept: StoredClass): boolean {
+  const code = codeOfClass(kept);
+  if (writeMerged(kept, code) === undefined) return false;
+  forget(deletedKey(code));
+  return true;
+}
+
+/** Stores an open class at once. Resolves to false if the browser refuses, or if the disk has no room for the class. */
 export async function storeClass(kept: StoredClass, code: string): Promise<boolean> {
-  const empty: ClassState = { said: {}, people: {} };
-  const text = writeClass({ ...kept, ...[kept, storedClass(code) ?? empty].reduce(mergeClass, empty) });
-  remember(`${key}.${code}`, text);
+  const length = writeMerged(kept, code);
+  if (length === undefined) return false;
   remember(key, code);
   try {
-    if (localStorage.getItem(`${key}.${code}`) !== text) return false;
-    await requireSpace(2 * text.length); // a character may take two bytes
+    await requireSpace(2 * length); // a character may take two bytes
     return true;
   } catch {
     return false;
+  }
+}
+
+/**
+ * Writes a class to localStorage, merged with what another tab has stored. Returns the length of its text, or undefined
+ * if the browser refuses.
+ */
+function writeMerged(kept: StoredClass, code: string): number | undefined {
+  const name = `${key}.${code}`;
+  const empty: ClassState = { said: {}, people: {} };
+  const text = writeClass({ ...kept, ...[kept, storedClass(code) ?? empty].reduce(mergeClass, empty) });
+  const before = remembered(name);
+  remember(name, text);
+  if (isInStorage(name, text)) return text.length;
+  // remember() keeps a refused value in memory, where it would hide the stored one.
+  if (before === null) forget(name);
+  else remember(name, before);
+  return undefined;
+}
+
+function isInStorage(name: string, text: string): boolean {
+  try {
+    return localStorage.getItem(name) === text;
+  } catch {
+    return false; // storage is disabled
   }
 }
 
@@ -109,19 +155,21 @@ function requireSpace(bytes: number): Promise<void> {
   return spaceCheck.run("readwrite", (store) => store.put(new Blob([new ArrayBuffer(bytes + spareSpace)]), "last"));
 }
 
-/** Calls a function whenever another tab has stored the class with a code. */
+/** Calls a function whenever another tab has stored or deleted the class with a code. */
 export function onStored(code: string, listener: () => void): void {
   addEventListener("storage", (event) => {
-    if (event.key === `${key}.${code}`) listener();
+    if (event.key === `${key}.${code}` || event.key === deletedKey(code)) listener();
   });
 }
 
 /** Deletes a class from this browser. */
 export function deleteClass(code: string): void {
-  remember(key, "");
-  try {
-    localStorage.removeItem(`${key}.${code}`);
-  } catch {
-    // Storage is disabled.
-  }
+  forget(`${key}.${code}`);
+  remember(deletedKey(code), "yes");
+  if (remembered(key) === code) remember(key, "");
+  rememberInTab(tabKey, "");
+}
+
+export function isDeleted(code: string): boolean {
+  return remembered(deletedKey(code)) !== null;
 }

@@ -25,7 +25,7 @@ import { applyTheme } from "../ui/theme";
 import { ClassBoard } from "./class-board";
 import { classMenu } from "./class-menu";
 import { Classroom } from "./classroom";
-import { storedClass, newClass, writeClass } from "./storage";
+import { chooseClass, chosenCode, newClass, storedClass, writeClass } from "./storage";
 import { Invitation } from "./invitation";
 import { Activities } from "./activities";
 import { ActivitiesPanel } from "./activities-panel";
@@ -51,8 +51,9 @@ customElements.define("class-board", ClassBoard);
 
 const meta = (name: string) =>
   new URL(document.querySelector<HTMLMetaElement>(`meta[name="${name}"]`)!.content, location.href).href;
-const room = new Classroom(storedClass() ?? newClass()),
-  channel = new BroadcastChannel(projectorChannel);
+const room = new Classroom(storedClass(chosenCode()) ?? newClass()),
+  channel = projectorChannel(room.code);
+chooseClass(room.code);
 const stage = openStage({ worker: meta("stage-worker"), exec: meta("stage-exec"), program: meta("stage-program") });
 const activities = new Activities(room, stage);
 const board = document.createElement("class-board") as ClassBoard;
@@ -175,15 +176,19 @@ function withdrawRun(): void {
 
 function openProjector(): void {
   const { availWidth, availHeight } = screen;
-  window.open(at("class/projector/"), "tabraft-projector", `popup,width=${availWidth},height=${availHeight}`);
+  window.open(
+    at(`class/projector/#${room.code}`),
+    "tabraft-projector",
+    `popup,width=${availWidth},height=${availHeight}`,
+  );
 }
 
-channel.onmessage = ({ data }: MessageEvent<ToTeacher>) => {
+channel.onmessage = ({ data }: MessageEvent<ToTeacher | ToProjector>) => {
   if ("show" in data) showRun(data.show);
-  else if ("received" in data) {
+  else if ("received" in data && pendingRun) {
     pendingRun = undefined;
     showNotice("The projector shows the run.");
-  } else {
+  } else if ("opened" in data) {
     sent = "";
     draw();
     if (pendingRun) post(pendingRun);
@@ -191,6 +196,7 @@ channel.onmessage = ({ data }: MessageEvent<ToTeacher>) => {
 };
 board.begin(activities, showRun);
 room.changed.on(drawSoon);
+room.deleted.on(() => location.reload());
 activities.outcome.on(showNotice);
 activities.movedOn.on(withdrawRun);
 setInterval(draw, redrawInterval);

@@ -6,6 +6,9 @@ import { setImmediate as settle } from "node:timers/promises";
 import { WorkStore, type Version } from "../../lab/workspace/work-store";
 import type { Stored } from "../../lab/workspace/stored-work";
 
+/** The characters that Chromium lets a site keep in localStorage. */
+const storageQuota = 5 << 20;
+
 /** What a browser keeps when its page closes. */
 export class Browser {
   readonly localStorage = newStorage();
@@ -125,9 +128,14 @@ const storeInMemory: Pick<WorkStore, "read" | "update" | "versions" | "addVersio
 
 function newStorage(): Pick<Storage, "getItem" | "setItem" | "removeItem"> {
   const items = new Map<string, string>();
+  const lengthWith = (key: string, value: string) =>
+    [...new Map(items).set(key, value)].reduce((sum, item) => sum + item[0].length + item[1].length, 0);
   return {
     getItem: (key) => items.get(key) ?? null,
-    setItem: (key, value) => void items.set(key, value),
+    setItem: (key, value) => {
+      if (lengthWith(key, value) > storageQuota) throw new Error("the quota is exceeded");
+      items.set(key, value);
+    },
     removeItem: (key) => void items.delete(key),
   };
 }

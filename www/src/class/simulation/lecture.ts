@@ -11,7 +11,7 @@ import { Classroom } from "../classroom";
 import { Cipher, codeOf, idOf, keysOf, withSender } from "../crypto";
 import { joinClass, memberOf } from "../enrollment";
 import { progressValues, type Member } from "../member";
-import { readClass, storeClass, storedClass, writeClass } from "../storage";
+import { addClass, readClass, storedClass, writeClass } from "../storage";
 import { Browser, inPage, now, Page, runUntil, startBrowsers } from "./browsers";
 
 const teacherKeys = keysOf(new Uint8Array(32).fill(1));
@@ -125,7 +125,7 @@ export class TeacherTab extends Tab {
   openFileFromAnotherClass(file: string): void {
     this.run(() => {
       this.room.end();
-      void storeClass(readClass(file), code);
+      addClass(readClass(file));
     });
     this.reload();
   }
