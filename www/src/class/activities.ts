@@ -13,6 +13,7 @@ import {
   projectorPoll,
   projectorTotals,
   mistakes,
+  submissions,
   type Poll,
   type Mistake,
   type ProjectorState,
@@ -249,9 +250,7 @@ export class Activities {
   projectorState(link: string, address: string): ProjectorState {
     const { room, question, quiz } = this,
       { people } = room;
-    const writing = people.filter((one) => one.here || one.results[String(quiz?.at)]);
-    const results = writing.flatMap((one) => one.results[String(quiz?.at)] ?? []);
-    const done = results.filter((result) => result.done).length;
+    const results = people.flatMap((one) => one.results[String(quiz?.at)] ?? []);
     const review = this.isAtQuiz && !this.isQuizLive ? projectorTotals(results) : [];
     return {
       code: formatCode(room.code),
@@ -263,7 +262,7 @@ export class Activities {
       mistakes: projectorMistakes(this.mistakes),
       ...(question && { question: projectorPoll(question) }),
       ...(review.length > 0 && { review }),
-      ...(quiz && this.isQuizLive && { quiz: { ends: quiz.ends, done, of: writing.length } }),
+      ...(quiz && this.isQuizLive && { quiz: { ends: quiz.ends, ...submissions(people, String(quiz.at), true) } }),
     };
   }
 }

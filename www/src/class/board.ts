@@ -280,6 +280,17 @@ export function countVotes(people: readonly Student[], lesson: number, choices: 
   return Array.from({ length: choices }, (_, choice) => people.filter((one) => one.guesses[lesson] === choice).length);
 }
 
+/**
+ * Returns how many students have submitted a quiz, out of those who take part: they have a paper, or are here while the
+ * quiz is live. An absent student's row does not count, because it may be one that its student has abandoned.
+ */
+export function submissions(people: readonly Student[], quiz: string, isLive: boolean): { done: number; of: number } {
+  return {
+    done: people.filter(({ results }) => results[quiz]?.done).length,
+    of: people.filter(({ here, results }) => results[quiz] || (isLive && here)).length,
+  };
+}
+
 /** Returns the totals of a quiz for each kind of question, out of the papers that have this kind. */
 export function quizTotals(results: readonly Result[]): StepTotal[] {
   const kinds = new Set(results.flatMap(({ right }) => Object.keys(right)));

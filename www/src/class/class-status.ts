@@ -13,13 +13,14 @@ import { generatedName } from "./names";
 import { readQuestion, unknownGuess, unknownText, type Question } from "./question";
 
 /** The state of the connection to the teacher's page. */
-export type Connection = "here" | "away" | "offline" | "out";
+export type Connection = "here" | "away" | "offline" | "out" | "full";
 
 const connectionText: Record<Connection, string> = {
   here: "Connected to your teacher.",
   away: "Your teacher is offline. Keep working: your progress is sent later.",
   offline: "You are offline. Keep working: your progress is sent when you reconnect.",
   out: "Your teacher has removed you from the class. If that was a mistake, ask to be restored.",
+  full: "The class is full, so your teacher does not get your progress. Tell your teacher, who can make space.",
 };
 
 /** The header shows these labels instead of the progress count while there is a problem. */
@@ -27,6 +28,7 @@ const connectionLabel: Record<Exclude<Connection, "here">, string> = {
   away: "teacher away",
   offline: "offline",
   out: "removed",
+  full: "class full",
 };
 
 interface StatusOptions {

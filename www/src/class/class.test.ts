@@ -10,7 +10,7 @@ import { Member, newMembership, studentKeys, type MembershipStorage } from "./me
 import { isRude, generatedName, normalizeName } from "./names";
 import { readQuestion } from "./question";
 import { Roster } from "./roster";
-import { maxStudents, rowOf } from "./stored-class";
+import { rowOf } from "./stored-class";
 import { quizzesOf } from "./marks";
 import { codeOf, formatCode, idOf, keysOf, Cipher, readCode, readKey, splitSender, withSender } from "./crypto";
 import type { Facts } from "./state";
@@ -239,20 +239,6 @@ test("the teacher can merge, rename and remove students", () => {
   assert.equal(rowOf({ a: factsAt({ ".same": [1, "b"] }), b: factsAt({ ".same": [1, "a"] }) }, "b"), "a");
 });
 
-test("a full class admits a new student only by evicting a removed or inactive one", () => {
-  const id = (n: number) => `f${n.toString(16).padStart(15, "0")}`,
-    roster = classOf({});
-  for (let n = 1; n <= maxStudents; n++)
-    roster.receive(page(id(n)), { told: factsAt({ "lesson 1": [1, "done"] }) }, noon);
-  assert.equal(roster.receive(page(ann), { told: {} }, noon), undefined);
-  roster.left(page(id(8)), noon);
-  // Student 8 has made progress, and is not evicted.
-  assert.equal(roster.receive(page(ann), { told: {} }, noon), undefined);
-  roster.remove(id(8), true, noon);
-  assert.ok(roster.receive(page(ann), { told: {} }, noon));
-  assert.deepEqual([Object.keys(roster.people).length, roster.people[id(8)]], [maxStudents, undefined]);
-});
-
 test("at most two laptops preload the lab at a time", () => {
   const laptop = factsAt({ laptop: [1, "yes"] }),
     roster = classOf({ [ann]: laptop, [bob]: laptop, [cleo]: laptop, dd: {} });
@@ -386,19 +372,4 @@ test("a class stored by an earlier version keeps its quiz results", () => {
   startQuiz(roster, 30);
   for (const id of [ann, bob]) roster.receive(page(id), { told: quizResult(30, true) }, noon);
   assert.deepEqual(quizCells(roster), [",,0,1,1,1", "1,1,,,1,1"]);
-});
-
-test("a full class evicts nobody who has a mark, and its storage does not bring an evicted student back", () => {
-  const id = (n: number) => `f${n.toString(16).padStart(15, "0")}`;
-  const roster = classOf({});
-  startQuiz(roster, 0);
-  for (let n = 0; n < maxStudents; n++) roster.receive(page(id(n)), { told: n === 0 ? quizResult(0, true) : {} }, noon);
-  roster.lost(noon);
-  const { stored } = roster;
-  assert.ok(roster.receive(page(ann), { told: {} }, noon));
-  roster.add(stored);
-  assert.deepEqual(
-    [id(0), id(1), ann].map((one) => one in roster.people),
-    [true, false, true],
-  );
 });

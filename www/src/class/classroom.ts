@@ -9,6 +9,7 @@ import { getValue } from "./facts";
 import { quizzesOf } from "./marks";
 import { deleteClass, isDeleted, onStored, storeClass, storedClass } from "./storage";
 import { Roster } from "./roster";
+import { rowOf } from "./stored-class";
 import { newIncarnation } from "./peer";
 import { codeOf, idOf, keysOf, Cipher, roomOf, readKey, splitSender } from "./crypto";
 import { Signaling } from "./signaling";
@@ -114,6 +115,11 @@ export class Classroom {
     return quizzesOf(this.#roster);
   }
 
+  /** See Roster.isRefusing. */
+  get isRefusing(): boolean {
+    return this.#roster.isRefusing;
+  }
+
   /** Stores the class and disconnects. */
   end(): void {
     this.#save();
@@ -126,8 +132,9 @@ export class Classroom {
   }
   /** The students whom the teacher has removed. */
   get removed(): { id: string; name: string }[] {
-    return Object.entries(this.#roster.people)
-      .filter(([, facts]) => getValue(facts, ".out") === "yes")
+    const { people } = this.#roster;
+    return Object.entries(people)
+      .filter(([id, facts]) => getValue(facts, ".out") === "yes" && rowOf(people, id) === id)
       .map(([id, facts]) => ({ id, name: getValue(facts, "name") }));
   }
 

@@ -32,8 +32,10 @@ export interface TeacherMessage {
   counted?: string;
   /** The student's index in the roster, sent once there is a quiz. It selects different questions for each student. */
   seat?: number;
-  /** The teacher has removed the student. */
+  /** The teacher has removed the student, or the class is full. */
   out?: boolean;
+  /** The class has no space for the student, so the teacher has kept nothing of the message. */
+  full?: boolean;
   /** It is this student's turn to preload the lab. */
   load?: boolean;
   /** The student's name on the board, sent while the class forms a cluster. */
@@ -124,10 +126,16 @@ function papersWith(papers: Facts, facts: Facts): Facts {
   return Object.fromEntries(Object.entries(merge(papers, { [key]: facts["exam"]! })).slice(-maxPapers));
 }
 
+function refusalIn({ out, full }: TeacherMessage): Member["refusal"] {
+  if (full === true) return "full";
+  return out === true ? "out" : undefined;
+}
+
 export class Member {
   /** The teacher's broadcast state, as received since this page loaded. */
   said: Facts = {};
-  removed = false;
+  /** Why the teacher's latest message leaves the student out, if it does. */
+  refusal: "out" | "full" | undefined;
   #boardName = "";
   /** The key of the student for whom this page was loaded. */
   readonly #secret: string | undefined;
@@ -216,7 +224,7 @@ export class Member {
       now = this.clock();
     if (!message?.said || !Number.isSafeInteger(message.at)) return undefined;
     this.said = [this.membership?.said ?? {}, readFacts(message.said, teacherKeys)].reduce(merge, this.said);
-    this.removed = message.out === true;
+    this.refusal = refusalIn(message);
     // Messages carry `called` only while the class forms a cluster, so keep the last value.
     if (message.called) this.#boardName = normalizeName(String(message.called));
     // Earlier versions also send the paper of the student's other device.

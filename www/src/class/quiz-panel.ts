@@ -3,7 +3,7 @@
 import { drawOnce, h, say } from "../ui/dom";
 import { count } from "../ui/labels";
 import { ownValue } from "../ui/own";
-import { quizTotals } from "./board";
+import { quizTotals, submissions } from "./board";
 import type { Activities } from "./activities";
 import { countCorrect, markOf, quizTime, type CountedResult, type Result } from "./marks";
 
@@ -47,11 +47,11 @@ export class QuizPanel {
       running = isQuizLive && quiz === latest;
     const taken = room.people.flatMap(({ name, results }) => (results[quiz] ? [{ name, result: results[quiz] }] : []));
     const minutes = Math.ceil(timeLeft / 60_000),
-      done = taken.filter(({ result }) => result.done).length;
+      { done, of } = submissions(room.people, quiz, running);
     say(
       this.#title,
       `${running && timeLeft > 0 ? `Quiz: ${count(minutes, "minute")} left` : "Quiz"}. ` +
-        `${done} of ${room.people.length} submitted.`,
+        `${done} of ${of} submitted.`,
     );
     say(this.#note, !running && done < taken.length ? unsubmittedNote : "");
     drawOnce(this.#table, [taken, running], () => (taken.length > 0 ? rows(taken, running) : []));

@@ -8,7 +8,7 @@ import { studentKeys, type StudentMessage, type TeacherMessage } from "./member"
 import { normalizeName } from "./names";
 import type { Peer } from "./peer";
 import { latestQuizOf, quizOfKey, quizzesOf, resultKeys } from "./marks";
-import { isEvictable, maxStudents, mergeClass, rowOf } from "./stored-class";
+import { countStudents, evictable, maxStudents, mergeClass, rowOf } from "./stored-class";
 import type { ClassState, Facts, People, StoredClass } from "./state";
 
 /** The maximum number of students in the class's cluster. A room holds 64 servers, including the teacher's tabs. */
@@ -32,6 +32,7 @@ export class Roster {
   #invited = new Set<string>();
   /** The students who are preloading the lab, with their start times. */
   #loading = new Map<string, number>();
+  #hasRefused = false;
 
   constructor(stored: StoredClass) {
     this.secret = stored.secret;
@@ -52,6 +53,12 @@ export class Roster {
     return new Set(this.#pages.keys());
   }
 
+  /** True from the time at which a student was refused, until the class has space again. */
+  get isRefusing(): boolean {
+    this.#hasRefused &&= countStudents(this.people) >= maxStudents;
+    return this.#hasRefused;
+  }
+
   /** Returns the class for the teacher's next page, which learns from it that the connected students were just here. */
   storedAt(now: number): StoredClass {
     const people = { ...this.people };
@@ -59,7 +66,7 @@ export class Roster {
     return { ...this.stored, people };
   }
 
-  /** Handles a student's message. Returns the reply, or undefined if the message is malformed or the class is full. */
+  /** Handles a student's message. Returns the reply, or undefined if the message is malformed. */
   receive(
     { id, incarnation }: Pick<Peer, "id" | "incarnation">,
     message: unknown,
@@ -67,7 +74,10 @@ export class Roster {
   ): TeacherMessage | undefined {
     const { told: given, papers, phone } = (message ?? {}) as Partial<Record<keyof StudentMessage, unknown>>;
     if (!given) return undefined;
-    if (!this.people[id] && !this.#makeRoom()) return undefined;
+    if (!this.people[id] && !this.#makeRoom()) {
+      this.#hasRefused = true;
+      return { at: now, said: {}, got: "", out: true, full: true };
+    }
     const told = readFacts(given, studentKeys);
     const known = this.people[id] ?? {};
     // Time without progress counts from the arrival, so that nobody is "stuck" since last week's class.
@@ -204,16 +214,15 @@ export class Roster {
 
   /**
    * Reports whether the class has space for another student. If the class is full, it tries to evict a disconnected
-   * student who was removed or has made no progress.
+   * student who has made no progress.
    */
   #makeRoom(): boolean {
-    const all = Object.entries(this.people);
-    if (all.length < maxStudents) return true;
-    const idle = all.filter(([id, facts]) => !this.#pages.has(id) && isEvictable(facts));
-    const excess = all.length + 1 - maxStudents; // two copies together may have more than the maximum
+    const excess = countStudents(this.people) + 1 - maxStudents; // two copies together may have more than the maximum
+    if (excess <= 0) return true;
+    const idle = evictable(this.people).filter((id) => !this.#pages.has(id));
     if (idle.length < excess) return false;
     const evicted = new Set(idle.slice(0, excess));
-    this.people = Object.fromEntries(all.filter((student) => !evicted.has(student)));
+    this.people = Object.fromEntries(Object.entries(this.people).filter(([id]) => !evicted.has(id)));
     return true;
   }
 }

@@ -6,7 +6,7 @@ import { Database } from "../lab/workspace/indexed-db";
 import { maxFacts, readFacts } from "./facts";
 import { studentKeys, teacherKeys } from "./member";
 import { resultKeys } from "./marks";
-import { maxStudents, mergeClass } from "./stored-class";
+import { countStudents, mergeClass } from "./stored-class";
 import type { ClassState, StoredClass } from "./state";
 import { codeOf, keysOf, readKey } from "./crypto";
 
@@ -19,14 +19,13 @@ const tabKey = "tabraft/teacher";
  * stored again, because a browser that is short of space also deletes data.
  */
 const deletedKey = (code: string): string => `tabraft.deleted-class.${code}`;
-/** The maximum size of a class file, in bytes. */
-export const maxFileSize = 8 << 20;
+/** The maximum size of a class file, in bytes. The most students with a paper in each of the most quizzes take 13 MB. */
+export const maxFileSize = 64 << 20;
 
 const rosterKeys = new RegExp(
   `${studentKeys.source}|${resultKeys.source}|^\\.(?:came|seen|same|phone|out|named .{1,60})$`,
 );
-/** A stored class may be the merge of two full copies, and has the teacher's facts beside those of each student. */
-const maxStoredStudents = 2 * maxStudents;
+/** A stored class may be the merge of two copies, and has the teacher's facts beside those of each student. */
 const maxStoredFacts = 3 * maxFacts;
 
 /** Serializes a class, including its private key. */
@@ -44,9 +43,7 @@ export function readClass(text: string): StoredClass {
   }
   if (given?.tabraft !== "class" || !readKey(given.secret)) throw new Error("it is not a class file");
   if (given.version !== 1) throw new Error("it was saved by a newer version of tabraft");
-  const people = Object.entries(given.people ?? {})
-    .filter(([id]) => /^[0-9a-f]{16}$/.test(id))
-    .slice(0, maxStoredStudents);
+  const people = Object.entries(given.people ?? {}).filter(([id]) => /^[0-9a-f]{16}$/.test(id));
   return {
     secret: given.secret!,
     said: readFacts(given.said, teacherKeys),
@@ -93,7 +90,7 @@ export function storedClasses(): { code: string; people: number }[] {
   return names
     .filter((name) => name.startsWith(`${key}.`))
     .map((name) => name.slice(key.length + 1))
-    .map((code) => ({ code, people: Object.keys(storedClass(code)?.people ?? {}).length }));
+    .map((code) => ({ code, people: countStudents(storedClass(code)?.people ?? {}) }));
 }
 
 /** Stores a new class, or one from a file, also if it was deleted. Returns false if the browser cannot hold it. */

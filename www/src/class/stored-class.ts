@@ -6,7 +6,7 @@ import { claimName, nameOf } from "./labels";
 import { findQuizzes, isResult, quizzesOf, withResultArchived } from "./marks";
 import type { ClassState, Facts, People } from "./state";
 
-/** The maximum number of students. */
+/** The maximum number of rows on the board. Only the teacher merges or removes a row, so those need no limit. */
 export const maxStudents = 500;
 
 /**
@@ -25,11 +25,13 @@ export function mergeClass(state: ClassState, more: ClassState): ClassState {
     for (const [id, facts] of Object.entries(people)) people[id] = withResultArchived(facts, quizzes);
   }
   const ids = Object.keys(more.people);
+  // Otherwise each student whom a full class has evicted would return from its storage.
+  const isFull = ids.some((id) => !people[id]) && countStudents(people) >= maxStudents;
+  const refused = new Set(isFull ? evictable(more.people) : []);
   for (const id of ids) {
     const known = people[id];
     const facts = withResultArchived(more.people[id]!, quizzes);
-    // Otherwise each student whom a full class has evicted would return from its storage.
-    if (!known && isEvictable(facts) && Object.keys(people).length >= maxStudents) continue;
+    if (!known && refused.has(id)) continue;
     people[id] = known ? merge(known, facts) : facts;
   }
   claimOldNames(people, ids);
@@ -38,16 +40,29 @@ export function mergeClass(state: ClassState, more: ClassState): ClassState {
 
 /** Earlier versions recorded no names, and numbered the namesakes on the board by their ids. Their labels stay. */
 function claimOldNames(people: Record<string, Facts>, ids: readonly string[]): void {
-  const isHidden = (id: string) => getValue(people[id]!, ".out") === "yes" || rowOf(people, id) !== id;
+  const isHidden = (id: string) => !hasRow(people, id);
   const sorted = ids.filter((id) => people[id]).sort();
   for (const id of [...sorted.filter((one) => !isHidden(one)), ...sorted.filter(isHidden)])
     people[id] = merge(people[id]!, claimName(people, id, nameOf(id, people[id]!), 0));
 }
 
-/** Reports whether a full class may forget a student: one who was removed, or has achieved nothing. */
-export function isEvictable(facts: Facts): boolean {
-  const isAchievement = (key: string) => /^(?:lesson|gap|test|part) /.test(key) || isResult(key);
-  return getValue(facts, ".out") === "yes" || !Object.keys(facts).some(isAchievement);
+/** Reports whether a student was neither removed nor merged into another row. */
+function hasRow(people: People, id: string): boolean {
+  return getValue(people[id]!, ".out") !== "yes" && rowOf(people, id) === id;
+}
+
+/** Returns the number of rows on the board. */
+export function countStudents(people: People): number {
+  return Object.keys(people).filter((id) => hasRow(people, id)).length;
+}
+
+/** Returns the students whom a full class may forget: their rows have no achievement, and none was merged into them. */
+export function evictable(people: People): string[] {
+  const isAchievement = (key: string) => /^(?:lesson|gap|test|part) /.test(key) || key === "exam" || isResult(key);
+  const targets = new Set(Object.values(people).map((facts) => getValue(facts, ".same")));
+  return Object.keys(people).filter(
+    (id) => hasRow(people, id) && !targets.has(id) && !Object.keys(people[id]!).some(isAchievement),
+  );
 }
 
 /** Returns the id of the row into which a student was merged. If two copies of a class merged rows in opposite

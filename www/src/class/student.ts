@@ -34,7 +34,7 @@ const maxRunLength = 32_000;
  * so the rest of a word would land in other code.
  */
 const typingPause = 2000;
-/** The interval at which answers are sent again until the teacher confirms them, in milliseconds. */
+/** The interval at which unconfirmed answers are sent again, and a full class is asked again, in milliseconds. */
 const resendInterval = 5000;
 
 /** The result of classroom.me(), for scripts. */
@@ -115,8 +115,7 @@ function start(code: string): void {
     loading = false,
     typingTimer = 0;
 
-  const contact = (): Connection =>
-    member.removed ? "out" : !connected ? "offline" : teachers.size > 0 ? "here" : "away";
+  const contact = (): Connection => member.refusal ?? (!connected ? "offline" : teachers.size > 0 ? "here" : "away");
   const send = (message: object, about = "") =>
     signaling.send(teacher, () => withSender(publicKey, cipher.encrypt(message)), about);
   const sendState = () => send(member.message(isPhone()));
@@ -156,7 +155,7 @@ function start(code: string): void {
       else if (member.setFact(`guess ${lesson}`, String(guess))) sendState();
     });
     const isTyping = nameDialog.isEdited || typingTimer !== 0;
-    const where = member.removed || isTyping ? undefined : member.takeCommand();
+    const where = member.refusal || isTyping ? undefined : member.takeCommand();
     if (where) follow(where);
   };
   const follow = (where: string) => {
@@ -249,7 +248,9 @@ function start(code: string): void {
     },
   });
   for (const event of [noted, "storage", "pageshow"]) addEventListener(event, reportProgress);
-  setInterval(() => contact() === "here" && hasUnsentAnswers() && sendState(), resendInterval);
+  setInterval(() => {
+    if (contact() === "full" || (contact() === "here" && hasUnsentAnswers())) sendState();
+  }, resendInterval);
   document.addEventListener("visibilitychange", applyCommands);
   const noteTyping = () => {
     if (!("lab" in window)) return;

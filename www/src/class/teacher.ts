@@ -26,6 +26,7 @@ import { ClassBoard } from "./class-board";
 import { classMenu } from "./class-menu";
 import { Classroom } from "./classroom";
 import { chooseClass, chosenCode, newClass, storedClass, writeClass } from "./storage";
+import { maxStudents } from "./stored-class";
 import { Invitation } from "./invitation";
 import { Activities } from "./activities";
 import { ActivitiesPanel } from "./activities-panel";
@@ -121,7 +122,9 @@ function warningText(): string {
     signalAddress() === "" &&
       "Classes need a signaling server, and this site has none. Run tabraft serve, and open /class/ there.",
     !room.isStored &&
-      "This browser cannot store the class; perhaps the disk is full. Save it as a file before you leave.",
+      "This browser cannot store the class: it is too large, or the disk is full. Save it as a file before you leave.",
+    room.isRefusing &&
+      `A student could not join, because the class is full with ${maxStudents}. Merge or remove some rows.`,
     room.unreachable && "The signaling server is unreachable. Students can keep working while this page reconnects.",
     loadError,
   ];
