@@ -116,6 +116,44 @@ func TestStudentsShareAComputer(t *testing.T) {
 	waitTrue(t, third, "Ana's code", loadTimeout, hasIdea)
 }
 
+// Bob, of another section, uses a computer between two visits of Ann. Their tabs stay open.
+func TestTwoSectionsShareAComputer(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	s := startServer(t)
+	desk, computer := startBrowser(t, browserOptions{}), startBrowser(t, browserOptions{})
+	monday, mondayLink := desk.openClass(s.url)
+	tuesday, tuesdayLink := startBrowser(t, browserOptions{}).openClass(s.url)
+	ann := enterName(computer.open(mondayLink), "Ann")
+	waitRows(t, monday, "Ann")
+	ann.clickText("class-status > button", "Ann")
+	ann.clickText("class-status button", "Continue on another device")
+	ann.eval(`void (navigator.clipboard.writeText = async (text) => (window.copied = text))`, nil)
+	ann.clickText("class-status button", "Copy link")
+	waitTrue(t, ann, "her own link", spreadTimeout, `window.copied?.includes("&me=")`)
+	wantReadable(t, ann, "class, device")
+
+	bob := computer.open(tuesdayLink)
+	bob.clickText(".class-identity button", "I am someone else")
+	bob.clickText(".class-identity button", "Start afresh")
+	enterName(bob, "Bob")
+	stageHas(t, bob, "a first leader", stageLeads)
+	bob.eval(firstLesson, nil)
+	waitRows(t, tuesday, "Bob Lesson 1 · finished 1 of")
+	waitText(t, ann, "class-status", "Bob", loadTimeout)
+
+	ann = computer.open(mondayLink)
+	waitText(t, ann, ".class-identity", "last used by Bob", loadTimeout)
+	wantReadable(t, ann, "class, other section")
+	ann.clickText(".class-identity button", "Continue as Ann")
+	ann.clickText(".class-identity button", "Start afresh")
+	for _, page := range []*tab{ann, bob} {
+		waitText(t, page, "class-status .name", "Ann", loadTimeout)
+		waitText(t, page, "class-status .count", "0 ✓", loadTimeout)
+	}
+	waitRows(t, monday, "Ann Lesson 1 0 of")
+}
+
 // failingClass is JavaScript that stores a class of 30 students, 20 of whom have a failure. Its argument is the number
 // of different failures.
 const failingClass = `((kinds) => {
@@ -195,7 +233,8 @@ func TestTeachersTabsKeepToTheirClasses(t *testing.T) {
 	again, _ := desk.openClass(s.url)
 	tuesday, _ := desk.openClass(s.url)
 	tuesday.clickText("tabraft-header summary", "Class")
-	tuesday.leaveBy(firstWithText("tabraft-header button", "Start a new class") + ".click()")
+	tuesday.clickText("tabraft-header button", "Start a new class")
+	waitTrue(t, tuesday, "the new class", loadTimeout, fmt.Sprintf("classroom.link() !== %q", link))
 	var otherLink string
 	tuesday.eval("classroom.link()", &otherLink)
 	monday.front()
@@ -225,7 +264,7 @@ func TestTeachersTabsKeepToTheirClasses(t *testing.T) {
 	monday.front()
 	monday.answerDialogs(true)
 	monday.clickText("tabraft-header summary", "Class")
-	monday.leaveBy(firstWithText("tabraft-header button", "Delete from this browser") + ".click()")
+	monday.clickText("tabraft-header button", "Delete from this browser")
 	waitTrue(t, again, "the second tab to leave the class", loadTimeout,
 		fmt.Sprintf(`classroom.link() !== %q && !Object.values(localStorage).join().includes('"Ann"')`, link))
 }

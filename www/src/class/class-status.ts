@@ -3,6 +3,7 @@
 
 import { hasOpenQuiz } from "./paper";
 import { inDisplayOrder } from "../ui/choices";
+import { copy } from "../ui/clipboard";
 import { button, drawOnce, h, say, set } from "../ui/dom";
 import { progress } from "../ui/progress";
 import { qrCode } from "../ui/qr";
@@ -30,6 +31,10 @@ const connectionLabel: Record<Exclude<Connection, "here">, string> = {
   out: "removed",
   full: "class full",
 };
+
+const deviceText =
+  "Scan this or open the link on your other device. You keep your name and all that your teacher has counted, but " +
+  "your code, your quiz paper and the lessons' check marks stay here. Anyone who has the link can act as you.";
 
 interface StatusOptions {
   id: string;
@@ -230,9 +235,13 @@ export class ClassStatus extends HTMLElement {
 
   async #showDevice(link: string): Promise<void> {
     const [address = link] = await shareableLinks(new URL(link));
+    const outcome = h("p", { role: "status" });
+    const copyLink = async () => say(outcome, (await copy(address)) ? "The link was copied." : address);
     this.#device.replaceChildren(
+      h("p", {}, deviceText),
       qrCode(address, "QR code for your other device"),
-      h("p", {}, "Scan this with your other device. Keep it private: anyone who scans it can act as you."),
+      button("Copy link", () => void copyLink()),
+      outcome,
     );
     this.#device.hidden = false;
     this.#device.scrollIntoView({ block: "nearest" });

@@ -212,7 +212,8 @@ export class Classroom {
     }
     const answer = this.#roster.receive({ id, incarnation }, message, Date.now());
     if (!answer) return;
-    this.#send(id, answer, "answer");
+    if (answer.gotAbsent) this.#save(); // the sender forgets that work once it is confirmed
+    this.#send(id, answer, answer.gotAbsent ? "absent" : "answer");
     this.#change();
   }
 

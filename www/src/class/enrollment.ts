@@ -1,97 +1,146 @@
 // How a browser joins a class and leaves it. It does not use the DOM, so it is tested without a browser.
 //
 // Students share computers, and most just close the tab when they go. So whoever types a code or opens a class's link
-// has arrived anew, and joins only after saying whether they are the student who was here before.
+// has arrived anew, and joins only after saying who they are.
+//
+// A browser has a Membership for each class, but only one set of work: progress, code and a paper. That belongs to its
+// last user, who may have been in another class. So the browser counts its users, and a Membership has the number of
+// its student. The work is that student's only while no further user has been counted.
 
 import { remember, remembered, rememberedAs } from "../client/web-storage";
-import { forgetPaper } from "./paper";
 import { toLink } from "../ui/bytes";
-import { forgetAnswers, startAfresh } from "../ui/progress";
-import { codeOf, idOf, keysOf } from "./crypto";
+import { forgetGuesses, progress, startAfresh } from "../ui/progress";
+import { codeOf, idOf, keysOf, readKey } from "./crypto";
 import { classKey } from "./entry";
-import { getValue } from "./facts";
+import { getValue, put } from "./facts";
 import { Member, newMembership } from "./member";
+import { forgetPaper } from "./paper";
+import { readQuiz } from "./quiz";
+import { readResult } from "./result";
 import type { Earlier, Membership } from "./state";
 
 /** The localStorage key of the name of the student who left last, for when the next one joins another class. */
 const leaverKey = `${classKey}.left`;
+/** The localStorage key of the number of the browser's last user. */
+const userKey = `${classKey}.user`;
+
+type Stored = Partial<Membership>;
 
 const keyOf = (code: string): string => `${classKey}.${code}`;
-const read = (code: string): Partial<Membership> => rememberedAs(keyOf(code), {});
-const write = (code: string, membership: Partial<Membership>): void =>
-  remember(keyOf(code), JSON.stringify(membership));
-const nameOf = ({ facts = {} }: Partial<Membership>): string => getValue(facts, "name");
+const read = (code: string): Stored => rememberedAs(keyOf(code), {});
+const write = (code: string, membership: Stored): void => remember(keyOf(code), JSON.stringify(membership));
+const nameOf = ({ facts = {} }: Stored): string => getValue(facts, "name");
+const userNumber = (): number => Number(remembered(userKey)) || 0;
 
-/** Returns this browser's member of the class with a code. */
+/** Returns this browser's member of a class. It has no membership while the browser is in another class. */
 export function memberOf(code: string): Member {
   const key = keyOf(code);
-  return new Member({ read: () => remembered(key), write: (text) => remember(key, text) }, () => Date.now());
+  const storage = {
+    read: () => (remembered(classKey) === code ? remembered(key) : null),
+    write: (text: string) => remember(key, text),
+  };
+  return new Member(storage, () => Date.now());
 }
 
 /** Joins the class of the teacher with a public key. `secret` is the student's key, from another of their devices. */
 export function joinClass(teacher: Uint8Array, secret?: Uint8Array): void {
   const code = codeOf(teacher);
   const stored = read(code);
-  if (secret && toLink(secret) === stored.secret) {
-    write(code, { ...stored, previous: "", followed: 0 });
-  } else if (secret || !stored.secret) {
-    const membership = membershipFor(toLink(teacher), stored, secret);
-    const previous = stored.previous || lastStudent(stored);
-    write(code, { ...membership, previous });
-  } else if (!stored.previous) {
-    write(code, withdrawn(stored));
-  }
+  const previous = lastUser() || nameOf(stored);
+  const given = secret ? toLink(secret) : "";
+  const linked = given === stored.secret ? "" : given;
+  const arrival: Stored = { ...stored, key: toLink(teacher), previous, linked, followed: 0 };
+  write(code, previous ? arrival : membershipFor(arrival, given));
   remember(classKey, code);
+  if (given === stored.secret && hasOwnWork(arrival)) identify(code, { isStudent: true });
 }
 
-/** Returns the name of the student who was in a class last, or "". `stored` belongs to the class that is joined. */
-function lastStudent(stored: Partial<Membership>): string {
+/** Returns the name of the student who was in any class last, or "". */
+function lastUser(): string {
   const code = remembered(classKey);
-  if (code) return previousStudent(code) || nameOf(read(code));
-  return remembered(leaverKey) ?? nameOf(stored);
+  if (!code) return remembered(leaverKey) ?? "";
+  const stored = read(code);
+  return stored.previous || nameOf(stored);
 }
 
-/** Returns a new membership, which takes the place of `replaced`. */
-function membershipFor(teacher: string, replaced: Partial<Membership>, secret?: Uint8Array): Membership {
-  const { publicKey, secretKey } = keysOf(secret);
-  const membership = newMembership(teacher, toLink(secretKey), idOf(publicKey));
-  // A student's second device gets the name from the teacher.
-  return { ...membership, unnamed: !secret, unsent: unsentOf(replaced) };
-}
-
-/** Returns the students of a membership, its own included, whose quiz results the teacher lacks. */
-function unsentOf({ secret, facts = {}, papers = {}, delivered = "", unsent = [] }: Partial<Membership>): Earlier[] {
-  return secret && getValue(facts, "exam") !== delivered ? [...unsent, { secret, facts, papers }] : unsent;
-}
-
-/** Returns the membership of a student who may have left. If they return, they go to the class's activity again. */
-function withdrawn(membership: Partial<Membership>): Partial<Membership> {
-  return { ...membership, previous: nameOf(membership), followed: 0 };
+/** Reports whether a membership's student was the browser's last user. Earlier versions have stored only names. */
+function hasOwnWork(stored: Stored): boolean {
+  return stored.user === undefined ? nameOf(stored) === stored.previous : stored.user === userNumber();
 }
 
 export function leaveClass(code: string): void {
-  const stored = read(code);
-  if (!stored.previous) write(code, withdrawn(stored));
-  remember(leaverKey, previousStudent(code));
+  const previous = lastUser();
+  write(code, { ...read(code), previous, followed: 0 });
+  remember(leaverKey, previous);
   remember(classKey, "");
 }
 
-/** Returns the name of the last student, while it is unknown who is at the computer now. Otherwise "". */
-export function previousStudent(code: string): string {
-  return read(code).previous ?? "";
+/** What is known when somebody arrives at a browser that a student has used. */
+export interface Arrival {
+  /** The name of the student who is most likely to have arrived. */
+  student: string;
+  /** The name of the student whose work the browser has. */
+  lastUser: string;
+  /** Whether those two are one person, which their names cannot tell. */
+  isLastUser: boolean;
 }
 
-/** Who is at the computer: the previous student, or a new one who starts afresh or takes over the browser's work. */
-export type Identity = "same" | "new" | "afresh";
+/** Returns undefined once it is known who is at the computer. */
+export function arrivalIn(code: string): Arrival | undefined {
+  const stored = read(code);
+  const { previous: lastUser, secret, linked } = stored;
+  if (!lastUser) return undefined;
+  if (!secret || linked || hasOwnWork(stored)) return { student: lastUser, lastUser, isLastUser: true };
+  return { student: nameOf(stored), lastUser, isLastUser: false };
+}
 
-/** Completes joining a class that has a previousStudent. */
-export function identify(code: string, who: Identity): void {
-  const { previous, ...stored } = read(code);
-  if (!previous) return; // another tab has answered
-  if (who === "same") return write(code, stored);
-  forgetAnswers();
-  forgetPaper();
-  if (who === "afresh") startAfresh(previous);
-  // If the previous student was in another class, or the link named a student, the membership is not theirs anyway.
-  write(code, nameOf(stored) === previous ? membershipFor(stored.key!, stored) : stored);
+/** What the person who has arrived says. */
+export interface Answer {
+  /** Whether they are Arrival.student. */
+  isStudent: boolean;
+  /** Whether the work of another student is set aside. Otherwise they take over the progress and the code. */
+  startsAfresh?: boolean;
+}
+
+/** Completes joining a class in which there is an Arrival. */
+export function identify(code: string, { isStudent, startsAfresh }: Answer): void {
+  const arrival = arrivalIn(code);
+  if (!arrival) return; // another tab has answered
+  const { previous, linked = "", ...stored } = read(code);
+  if (!isStudent || !arrival.isLastUser) {
+    remember(userKey, String(userNumber() + 1));
+    forgetGuesses();
+    forgetPaper();
+    if (startsAfresh) startAfresh(arrival.lastUser);
+  } else if (hasPaperOfAnotherClass(stored)) {
+    forgetPaper();
+  }
+  if (isStudent && stored.secret && !linked) write(code, { ...stored, user: userNumber() });
+  else write(code, membershipFor(stored, linked, isStudent ? arrival.student : ""));
+}
+
+function hasPaperOfAnotherClass({ exam = "" }: Stored): boolean {
+  const result = readResult(progress().quizResult);
+  return result !== undefined && result.test !== String(readQuiz(exam)?.at);
+}
+
+/**
+ * Returns a new membership, which takes the place of `replaced`. With a `secret` from another device, it gets its name
+ * from the teacher. Otherwise its student is asked for a name, unless `name` is known from another class.
+ */
+function membershipFor(replaced: Stored, secret: string, name = ""): Membership {
+  const { publicKey, secretKey } = keysOf(readKey(secret));
+  const membership = newMembership(replaced.key!, toLink(secretKey), idOf(publicKey));
+  return {
+    ...membership,
+    ...(name && !secret && { facts: put(membership.facts, "name", name, 0) }),
+    unnamed: !secret && !name,
+    user: userNumber(),
+    unsent: unsentOf(replaced),
+  };
+}
+
+/** Returns the students of a membership, its own included, whose latest work the teacher may lack. */
+function unsentOf({ secret, facts = {}, papers = {}, unsent = [] }: Stored): Earlier[] {
+  return secret ? [...unsent, { secret, facts, papers }] : unsent;
 }

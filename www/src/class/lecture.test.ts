@@ -4,12 +4,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { countedInstead, hasOtherPaper, hasUnsentAnswers, isOpen, isOver, resultOf } from "./paper";
-import { noteWork } from "../ui/progress";
+import { noteLesson, noteWork } from "../ui/progress";
 import type { Activities } from "./activities";
+import { identify, joinClass } from "./enrollment";
 import { maxQuizzes } from "./facts";
 import { isStuck } from "./help";
 import { destinationOf } from "./member";
-import { emptyClass, identities, Lecture, StudentTab, TeacherTab } from "./simulation/lecture";
+import { emptyClass, identities, Lecture, OwnTab, type StudentTab, TeacherTab } from "./simulation/lecture";
 import { addClass, deleteClass, readClass, storedClass, writeClass } from "./storage";
 
 const minute = 60_000;
@@ -20,7 +21,7 @@ function classOf(...names: string[]) {
   const lecture = new Lecture();
   const teacher = new TeacherTab(lecture);
   const students = names.map((name, i) => {
-    const student = new StudentTab(lecture, identities[i]!);
+    const student = new OwnTab(lecture, identities[i]!);
     lecture.deliverAll();
     student.rename(name);
     lecture.deliverAll();
@@ -93,12 +94,12 @@ test("answers are unsent, and their paper is not submitted, until the teacher ha
 test("tabs share a paper, while a second device gets a blank one and learns which one counts", async () => {
   const { lecture, teacher, teach, ann } = classOf("Ann");
   await teach(start);
-  const tab = new StudentTab(lecture, ann.identity, ann.browser);
+  const tab = new OwnTab(lecture, ann.identity, ann.browser);
   ann.answer(6);
   tab.answerOne(6);
   ann.takeNewPaper();
   ann.handIn();
-  const laptop = new StudentTab(lecture, ann.identity);
+  const laptop = new OwnTab(lecture, ann.identity);
   await teach(extend);
   assert.deepEqual(laptop.paper!.given, Array(8).fill(null));
   assert.deepEqual(
@@ -115,7 +116,7 @@ test("worse answers on a second device lower no mark, and the row has both", asy
   const { lecture, teacher, teach, ann } = classOf("Ann");
   await teach(start);
   ann.answer(3);
-  const laptop = new StudentTab(lecture, ann.identity);
+  const laptop = new OwnTab(lecture, ann.identity);
   await teach(extend);
   const warned = () => [ann, laptop].map((one) => one.run(() => hasOtherPaper(one.paper!)));
   assert.deepEqual(warned(), [false, true]);
@@ -255,7 +256,7 @@ test("a clock that was a week ahead leaves commands, quizzes, the limit on help 
   assert.deepEqual(teacher.marks, ["Ann: 8 0?"]);
   await teach((activities) => activities.sendTo("lesson 2"));
   ann.run(() => noteWork("lesson 2"));
-  const late = new StudentTab(lecture, identities[1]!);
+  const late = new OwnTab(lecture, identities[1]!);
   lecture.deliverAll();
   assert.deepEqual(
     [command(), late.run(({ member }) => member.membership?.tells)],
@@ -354,4 +355,22 @@ test("an open tab stores a class again that the browser has lost", () => {
   teacher.notifyStored();
   teacher.reload();
   assert.equal(Object.keys(teacher.run(() => storedClass(code))!.people).length, 1);
+});
+
+test("work that the next student's page delivers does not make its student present", async () => {
+  const { lecture, teacher, ann } = classOf("Ann");
+  ann.isOnline = false;
+  ann.run(() => noteLesson(1, { done: true }));
+  teacher.reload();
+  await lecture.wait(week);
+  const { publicKey, code } = ann.identity.section;
+  ann.run(() => {
+    joinClass(publicKey);
+    identify(code, { isStudent: false, startsAfresh: true });
+  });
+  ann.isOnline = true;
+  ann.reload();
+  lecture.deliverAll();
+  const row = teacher.run(({ room }) => room.people.find(({ name }) => name === "Ann")!);
+  assert.deepEqual([row.lessons, row.here, ann.run(({ member }) => member.membership!.unsent)], [[1], false, []]);
 });

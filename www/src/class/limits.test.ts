@@ -105,10 +105,10 @@ test("the file of the largest class is not too large to open", () => {
   assert.ok(writeClass(finishedClass(maxStudents, maxQuizzes)).length < maxFileSize);
 });
 
-test("a browser holds the 7,000 papers that the manual states, and a class that it refuses changes nothing", () => {
+test("a browser holds the 8,000 papers that the manual states, and a class that it refuses changes nothing", () => {
   startBrowsers();
   inPage(new Page(new Browser()), () => {
-    const [first, second] = [finishedClass(maxStudents, 7000 / maxStudents), finishedClass(100, 30)];
+    const [first, second] = [finishedClass(maxStudents, 8000 / maxStudents), finishedClass(100, 30)];
     assert.deepEqual([addClass(first), addClass(second)], [true, false]);
     assert.equal(addClass({ ...finishedClass(maxStudents, 20), secret: first.secret }), false);
     assert.deepEqual(storedClass(codeOfClass(first))?.said, first.said);

@@ -16,6 +16,8 @@ export interface StudentMessage {
   papers?: Facts;
   /** Code cannot be written on the sending page. This is no fact, because it differs between a student's devices. */
   phone?: boolean;
+  /** The student has left the computer, and the next one's page sends this message: see unsent.ts. */
+  absent?: boolean;
 }
 
 /** A message from the teacher to a student: either a reply or a broadcast. */
@@ -28,6 +30,8 @@ export interface TeacherMessage {
   you?: Facts;
   /** The quiz result whose arrival this message confirms, or "". Only earlier versions omit it. */
   got?: string;
+  /** This message confirms the work of an absent student. */
+  gotAbsent?: boolean;
   /** The student's paper that counts in the current quiz, a Result as JSON. It may be from another device. */
   counted?: string;
   /** The student's index in the roster, sent once there is a quiz. It selects different questions for each student. */
@@ -249,7 +253,7 @@ export class Member {
     return message;
   }
 
-  /** Records that the teacher has received the result of the earlier student with this key. */
+  /** Records that the teacher has received the work of the earlier student with this key. */
   forgetUnsent(secret: string): void {
     this.#change((kept) => ({ ...kept, unsent: kept.unsent?.filter((earlier) => earlier.secret !== secret) ?? [] }));
   }

@@ -5,7 +5,7 @@
 import { membership } from "./entry";
 import { papersOf } from "./record";
 import { forget, remember, remembered } from "../client/web-storage";
-import { noteQuizResult, progress } from "../ui/progress";
+import { forgetQuizResult, noteQuizResult, progress } from "../ui/progress";
 import type { Timeline } from "../pictures/timeline";
 import { classQuiz, classTime, hasEnded, liveQuiz, timeLeft } from "./quiz";
 import { countAnswers, readResult, type Result } from "./result";
@@ -196,6 +196,7 @@ function isOtherPaper(result: Result, { test, id }: Paper): boolean {
 
 export function forgetPaper(): void {
   forget(key);
+  forgetQuizResult();
 }
 
 export function resultOf({ test, done, questions, given, at, id }: Paper): Result {

@@ -72,7 +72,7 @@ export class Roster {
     message: unknown,
     now: number,
   ): TeacherMessage | undefined {
-    const { told: given, papers, phone } = (message ?? {}) as Partial<Record<keyof StudentMessage, unknown>>;
+    const { told: given, papers, phone, absent } = (message ?? {}) as Partial<Record<keyof StudentMessage, unknown>>;
     if (!given) return undefined;
     if (!this.people[id] && !this.#makeRoom()) {
       this.#hasRefused = true;
@@ -84,6 +84,7 @@ export class Roster {
     const arrives = !this.#pages.has(id) && Object.values(known).every((fact) => now - timeOf(fact, now) > sessionGap);
     const claim = claimName(this.people, id, nameOf(id, merge(known, told)), now);
     this.add({ said: {}, people: { [id]: { ...this.#admitted(known, told, papers), ...claim } } });
+    if (absent === true) return { ...this.messageFor(id, now), gotAbsent: true };
     if (arrives) this.#setFact(id, ".came", "", now);
     this.#pages.set(id, (this.#pages.get(id) ?? new Map<string, boolean>()).set(incarnation, phone === true));
     this.#noteDevices(id, now);

@@ -68,11 +68,15 @@ export interface Membership {
   room?: string;
   /** True from joining until the student has entered a name, or has chosen to keep the generated one. */
   unnamed?: boolean;
-  /** The name of the last student, until whoever has arrived says who they are: see enrollment.ts. */
+  /** The student's number among the users of this browser: see enrollment.ts. */
+  user?: number;
+  /** The name of the browser's last user, until whoever has arrived says who they are. */
   previous?: string;
+  /** Until then, the private key in the link with which they have arrived, if it is not `secret`. */
+  linked?: string;
   /** The latest quiz result that the teacher has confirmed. */
   delivered?: string;
-  /** The earlier students at this computer whose quiz results have not reached the teacher: see unsent.ts. */
+  /** The earlier students at this computer whose latest work the teacher may lack: see unsent.ts. */
   unsent?: Earlier[];
 }
 

@@ -2,7 +2,7 @@
 // follows the teacher's commands.
 
 import { toLink } from "../ui/bytes";
-import { classKey, inClass } from "./entry";
+import { classKey } from "./entry";
 import type { Client } from "../client/client";
 import type { CodeEditor } from "../lab/editor/code-editor";
 import { collectPaper, hasBegunQuiz, hasUnsentAnswers } from "./paper";
@@ -10,11 +10,11 @@ import { classQuiz, classTime, timeLeft } from "./quiz";
 import { pack } from "../learn/link";
 import { linkFields } from "../ui/link";
 import { remembered } from "../client/web-storage";
-import { noted, noteLesson, noteWork, progress } from "../ui/progress";
+import { freshStart, noted, noteLesson, noteWork, progress } from "../ui/progress";
 import { at, signalAddress } from "../ui/site";
 import { ClassStatus, type Connection } from "./class-status";
 import { isInLab, pathOf } from "./course";
-import { identify, joinClass, leaveClass, memberOf, previousStudent } from "./enrollment";
+import { arrivalIn, identify, joinClass, leaveClass, memberOf } from "./enrollment";
 import { getValue } from "./facts";
 import { askForIdentity } from "./identity-dialog";
 import { loadLab } from "./load-lab";
@@ -57,22 +57,35 @@ const isPhone = () => !isLaptop() && document.querySelector<CodeEditor>("code-ed
 /** The lab generates a paper about the student's own Raft, and then opens the quiz's page. */
 const quizPath = () => (progress().tests > 0 && isLaptop() && !hasBegunQuiz() ? "lab/#exam" : "lab/exam/");
 
+/** The time of the latest fresh start before this page loaded. */
+const loadedAfter = freshStart().at;
+
 customElements.define("class-status", ClassStatus);
 enter(joinFromLink() ?? "");
 
 /** Connects to the class with a code, unless it is unknown who is at the computer. */
 function enter(code: string): void {
-  const previous = previousStudent(code);
-  if (!previous) return start(code);
-  askForIdentity(previous, (who) => {
-    if (who) identify(code, who);
-    else if (previousStudent(code)) leaveClass(code);
-    // The page and the fragment of its address may have the previous student's work.
-    location.replace(location.pathname + location.search);
+  const arrival = arrivalIn(code);
+  if (!arrival) return start(code);
+  askForIdentity(arrival, (answer) => {
+    if (answer) identify(code, answer);
+    else if (arrivalIn(code)) leaveClass(code);
+    reloadWithoutFragment();
   });
   addEventListener("storage", () => {
-    if (!previousStudent(code) || !inClass()) location.reload(); // another tab has answered
+    if (!arrivalIn(code) || remembered(classKey) !== code) followOtherTab();
   });
+}
+
+/** The page and the fragment of its address may have the previous student's work. */
+function reloadWithoutFragment(): void {
+  location.replace(location.pathname + location.search);
+}
+
+/** Reloads the page, after another tab has joined or left a class. */
+function followOtherTab(): void {
+  if (freshStart().at === loadedAfter) location.reload();
+  else reloadWithoutFragment();
 }
 
 /** Joins the class named in the URL, if any. Returns the code of this browser's class. */
@@ -134,7 +147,7 @@ function start(code: string): void {
   const nameDialog = new NameDialog(rename);
   const isTeacher = (peer: Peer) => peer.kind === "teacher" && peer.id === teacher;
   const reportProgress = () => {
-    if (!member.membership || !inClass()) return location.reload(); // the student has left in another tab
+    if (!member.membership) return followOtherTab();
     const told = {
       ...progressValues(progress()),
       ...(isLaptop() && { laptop: "yes" }),

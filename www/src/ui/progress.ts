@@ -152,11 +152,14 @@ export function noteQuizResult(result: string): void {
   note(keys.quizResult, result);
 }
 
-/** Forgets the guesses and the quiz's result. Unlike progress, they never pass to the next student at a computer. */
-export function forgetAnswers(): void {
+export function forgetQuizResult(): void {
+  forget(keys.quizResult);
+}
+
+/** Forgets the guesses. Unlike progress, they never pass to the next student at a computer. */
+export function forgetGuesses(): void {
   const lessons = Object.entries(lessonProgress()).map(([number, its]) => [number, { ...its, guess: undefined }]);
   remember(keys.lessons, JSON.stringify(Object.fromEntries(lessons)));
-  forget(keys.quizResult);
 }
 
 /** A new student's start at a computer that somebody else has used. */

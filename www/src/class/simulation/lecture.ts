@@ -4,26 +4,58 @@
 import { answer, collectPaper, handIn, newPaper, storedPaper, storePaper, type Paper } from "../paper";
 import { liveQuiz } from "../quiz";
 import { countCorrect } from "../result";
+import { remembered } from "../../client/web-storage";
 import { fromBase64, toBase64, toLink } from "../../ui/bytes";
+import { Emitter } from "../../ui/emitter";
 import { noted, progress } from "../../ui/progress";
 import { Activities } from "../activities";
 import { Classroom } from "../classroom";
-import { Cipher, codeOf, idOf, keysOf, withSender } from "../crypto";
+import { Cipher, codeOf, idOf, keysOf, readKey, roomOf, withSender } from "../crypto";
 import { joinClass, memberOf } from "../enrollment";
+import { classKey } from "../entry";
 import { progressValues, type Member } from "../member";
 import { addClass, readClass, storedClass, writeClass } from "../storage";
+import { deliverUnsent } from "../unsent";
 import { Browser, inPage, now, Page, runUntil, startBrowsers } from "./browsers";
 
-const teacherKeys = keysOf(new Uint8Array(32).fill(1));
-const code = codeOf(teacherKeys.publicKey);
-export const emptyClass = { secret: toLink(teacherKeys.secretKey), said: {}, people: {} };
-
-/** The identities of three students. Deriving keys is slow, so all lectures share them. */
-export const identities = [2, 3, 4].map((byte) => {
-  const keys = keysOf(new Uint8Array(32).fill(byte));
-  return { ...keys, id: idOf(keys.publicKey), cipher: new Cipher(keys.secretKey, teacherKeys.publicKey) };
+/** The teacher's two classes. */
+export const sections = [1, 5].map((byte) => {
+  const { publicKey, secretKey } = keysOf(new Uint8Array(32).fill(byte));
+  return { publicKey, code: codeOf(publicKey), empty: { secret: toLink(secretKey), said: {}, people: {} } };
 });
-type Identity = (typeof identities)[number];
+export type Section = (typeof sections)[number];
+export const emptyClass = sections[0]!.empty;
+
+/** A student of a class. */
+interface Identity {
+  section: Section;
+  id: string;
+  publicKey: Uint8Array;
+  secretKey: Uint8Array;
+  cipher: Cipher;
+}
+
+/** Deriving keys is slow, so all lectures share them. */
+const derived = new Map<string, Identity>();
+
+function identityOf(secret: string, section: Section): Identity {
+  if (!derived.has(secret)) {
+    const keys = keysOf(readKey(secret));
+    const cipher = new Cipher(keys.secretKey, section.publicKey);
+    derived.set(secret, { ...keys, section, id: idOf(keys.publicKey), cipher });
+  }
+  return derived.get(secret)!;
+}
+
+/** Three students of the first class. */
+export const identities = [2, 3, 4].map((byte) => identityOf(toLink(new Uint8Array(32).fill(byte)), sections[0]!));
+
+/** A connection of a student's page to the signaling server. */
+interface Connection {
+  tab: StudentTab;
+  id: string;
+  receive(payload: string): void;
+}
 
 /** The first choice of each question is correct. */
 const questions = [..."abcdefgh"].map((kind) => {
@@ -33,6 +65,7 @@ const questions = [..."abcdefgh"].map((kind) => {
 export class Lecture {
   readonly teachers: TeacherTab[] = [];
   readonly students: StudentTab[] = [];
+  connections: Connection[] = [];
   /** The messages that are on their way. Calling one delivers it. */
   readonly inFlight: (() => void)[] = [];
 
@@ -79,7 +112,11 @@ export class TeacherTab extends Tab {
   activities!: Activities;
   #socket = { send: (text: string) => this.#relay(text), close() {}, onmessage(_: { data: string }) {} };
 
-  constructor(lecture: Lecture, browser = new Browser()) {
+  constructor(
+    lecture: Lecture,
+    browser = new Browser(),
+    readonly section = sections[0]!,
+  ) {
     super(lecture, browser);
     lecture.teachers.push(this);
     this.reload();
@@ -92,7 +129,7 @@ export class TeacherTab extends Tab {
         return socket;
       },
     });
-    this.room = new Classroom(storedClass(code) ?? emptyClass);
+    this.room = new Classroom(storedClass(this.section.code) ?? this.section.empty);
     this.activities = new Activities(this.room, new Promise(() => {}));
     this.receive({ type: "welcome" });
   }
@@ -103,15 +140,15 @@ export class TeacherTab extends Tab {
 
   #relay(text: string): void {
     const { to, payload } = JSON.parse(text) as { to: string; payload: string };
-    for (const student of this.lecture.students) {
-      if (student.identity.id === to && student.isOnline && this.isOnline)
-        this.lecture.inFlight.push(() => student.receive(fromBase64(payload)));
+    for (const { tab, id, receive } of this.lecture.connections) {
+      if (id === to && tab.isOnline && this.isOnline) this.lecture.inFlight.push(() => receive(payload));
     }
   }
 
   /** Tells this tab that another one has stored the class. A test that omits this has a frozen tab. */
   notifyStored(): void {
-    this.run(() => this.page.dispatchEvent(Object.assign(new Event("storage"), { key: `tabraft.teacher.${code}` })));
+    const key = `tabraft.teacher.${this.section.code}`;
+    this.run(() => this.page.dispatchEvent(Object.assign(new Event("storage"), { key })));
   }
 
   saveFile(): string {
@@ -145,49 +182,86 @@ export class TeacherTab extends Tab {
 
 export class StudentTab extends Tab {
   member!: Member;
+  /** The student for whom the page has connected, if any. */
+  student: Identity | undefined;
   /** The paper on the screen. It does not follow the other tabs, as if their storage events were late. */
   paper: Paper | undefined;
+  readonly tookPaper = new Emitter();
 
-  constructor(
-    lecture: Lecture,
-    readonly identity: Identity,
-    browser = new Browser(),
-  ) {
+  constructor(lecture: Lecture, browser: Browser) {
     super(lecture, browser);
     lecture.students.push(this);
-    this.openOwnLink();
-  }
-
-  /** Opens the link of "Continue on another device". */
-  openOwnLink(): void {
-    this.run(() => joinClass(teacherKeys.publicKey, this.identity.secretKey));
-    this.reload();
   }
 
   protected load(): void {
+    const code = remembered(classKey) ?? "";
     this.member = memberOf(code);
     this.paper = storedPaper();
-    const record = () => this.member.recordProgress(progressValues(progress()));
-    this.page.addEventListener(noted, () => record() && this.send());
-    record();
+    this.lecture.connections = this.lecture.connections.filter(({ tab }) => tab !== this);
+    const { membership } = this.member;
+    const section = sections.find((one) => one.code === code)!;
+    this.student = membership && identityOf(membership.secret, section);
+    if (!this.student) return;
+    const receive = (payload: string) => this.#receive(fromBase64(payload));
+    this.lecture.connections.push({ tab: this, id: this.student.id, receive });
+    this.#deliverUnsent(section);
+    this.page.addEventListener(noted, () => this.notifyStored());
+    this.#record();
     this.send();
   }
 
+  #record(): boolean {
+    return this.member.recordProgress(progressValues(progress()));
+  }
+
+  /** Tells this tab that progress was stored. Unlike a real page, it does not reload when its student has gone. */
+  notifyStored(): void {
+    if (this.run(() => this.#record())) this.send();
+  }
+
+  #deliverUnsent(section: Section): void {
+    const { page } = this;
+    const teacher = { id: roomOf(section.code).teacher, incarnation: "1", kind: "teacher" };
+    const welcomes: (() => void)[] = [];
+    const openSocket = (protocol: string) => {
+      const id = protocol.split(".")[3]!;
+      const send = (text: string) => this.#post(section, id, (JSON.parse(text) as { payload: string }).payload);
+      const socket = { send, close() {}, onmessage(_: { data: string }) {} };
+      const tell = (message: object) =>
+        page.isOpen && inPage(page, () => socket.onmessage({ data: JSON.stringify(message) }));
+      const receive = (payload: string) => tell({ type: "signal", peer: teacher, payload });
+      this.lecture.connections.push({ tab: this, id, receive });
+      welcomes.push(() => tell({ type: "welcome", peers: [teacher] }));
+      return socket;
+    };
+    Object.assign(globalThis, {
+      WebSocket: function (_: string, protocol: string) {
+        return openSocket(protocol);
+      },
+    });
+    deliverUnsent(section.code, section.publicKey, this.member);
+    for (const welcome of welcomes) welcome();
+  }
+
   send(message: object = this.run(() => this.member.message())): void {
-    const { id, publicKey, cipher } = this.identity;
+    if (!this.student) return;
+    const { section, id, publicKey, cipher } = this.student;
+    this.#post(section, id, toBase64(withSender(publicKey, cipher.encrypt(message))));
+  }
+
+  #post(section: Section, id: string, payload: string): void {
     const peer = { id, incarnation: String(this.lecture.students.indexOf(this)) };
-    const payload = toBase64(withSender(publicKey, cipher.encrypt(message)));
     for (const teacher of this.lecture.teachers) {
-      if (teacher.isOnline && this.isOnline)
+      if (teacher.section === section && teacher.isOnline && this.isOnline)
         this.lecture.inFlight.push(() => teacher.receive({ type: "signal", peer, payload }));
     }
   }
 
-  receive(payload: Uint8Array): void {
+  #receive(payload: Uint8Array): void {
     this.run(() => {
-      this.member.receive(this.identity.cipher.decrypt(payload));
+      if (!this.member.receive(this.student?.cipher.decrypt(payload))) return;
       collectPaper();
-      const quiz = liveQuiz();
+      const quiz = this.member.membership && liveQuiz();
       if (quiz && this.paper?.test !== String(quiz.at)) this.takeNewPaper();
     });
   }
@@ -200,6 +274,7 @@ export class StudentTab extends Tab {
   /** Asks for a new paper, as the lab does whenever it is sent to a quiz. */
   takeNewPaper(): void {
     this.paper = this.run(() => storePaper(newPaper(questions, false)));
+    this.tookPaper.emit();
   }
 
   /** Answers the first questions, by default correctly. */
@@ -213,5 +288,23 @@ export class StudentTab extends Tab {
 
   handIn(): void {
     this.paper = this.run(({ paper }) => paper && handIn(paper));
+  }
+}
+
+/** A tab on a device that only one student uses. */
+export class OwnTab extends StudentTab {
+  constructor(
+    lecture: Lecture,
+    readonly identity: Identity,
+    browser = new Browser(),
+  ) {
+    super(lecture, browser);
+    this.openOwnLink();
+  }
+
+  /** Opens the link of "Continue on another device". */
+  openOwnLink(): void {
+    this.run(() => joinClass(this.identity.section.publicKey, this.identity.secretKey));
+    this.reload();
   }
 }

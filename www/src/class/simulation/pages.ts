@@ -14,7 +14,7 @@ import { studentsOf, type Student } from "../board";
 import type { Classroom } from "../classroom";
 import { courseOf, isInLab } from "../course";
 import { idOf, keysOf, readKey } from "../crypto";
-import { identify, joinClass, leaveClass, memberOf, previousStudent } from "../enrollment";
+import { arrivalIn, identify, joinClass, leaveClass, memberOf } from "../enrollment";
 import { classKey } from "../entry";
 import { getValue } from "../facts";
 import { progressValues, type Member, type TeacherMessage } from "../member";
@@ -160,10 +160,10 @@ export class Device {
   #startClassScript(): void {
     const code = remembered(classKey);
     if (!code) return;
-    const previous = previousStudent(code);
-    if (previous) {
+    const arrival = arrivalIn(code);
+    if (arrival) {
       const { name, startsAfresh } = this.user;
-      identify(code, previous === name ? "same" : startsAfresh ? "afresh" : "new");
+      identify(code, { isStudent: arrival.student === name, startsAfresh });
       return this.open(this.place);
     }
     const member = memberOf(code);

@@ -96,7 +96,9 @@ class PaperPage {
 
   #followOtherTabs(): void {
     const stored = storedPaper();
-    if (stored && stored.at !== this.paper.at) this.#show(stored);
+    // The paper is gone if another student has taken over the browser.
+    if (!stored) location.reload();
+    else if (stored.at !== this.paper.at) this.#show(stored);
   }
 
   /** Shows the stored paper, which may be another one than before. */
