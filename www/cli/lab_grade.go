@@ -84,7 +84,7 @@ func labGrade(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 	if status, ok := parseFlags(flags, args, &dir, stdout, stderr); !ok {
 		return status
 	}
-	return exitStatus("lab grade", f.run(ctx, dir, stdout, stderr), stderr)
+	return exitStatus("lab grade", grade.WithRemedy(f.run(ctx, dir, stdout, stderr)), stderr)
 }
 
 func (f *gradeFlags) run(ctx context.Context, dir string, stdout, stderr io.Writer) error {

@@ -41,6 +41,9 @@ func (j *job) blame(ctx context.Context) error {
 		}
 	}
 	err := j.runOnTextbook(ctx, again, original)
+	if isComputersFault(err) { // these runs only explain the failures
+		err = nil
+	}
 	if points := j.Points.textbookScore(m); points > m.Points {
 		m.TextbookPoints = points
 	}
@@ -73,9 +76,13 @@ func (j *job) runOnOwnRaft(ctx context.Context) error {
 	}
 	thorough := *j.Points
 	thorough.Sample = 0 // a flaky service would often pass a small sample, and get no grade
-	return j.runOnOtherRaft(ctx, again, thorough.needsRun, func(own *Test) {
+	const check = "its run on the student's own Raft"
+	err := j.runOnOtherRaft(ctx, again, thorough.needsRun, func(own *Test) {
 		t := original[own.ID]
+		delete(original, own.ID)
 		switch {
+		case own.crash != nil:
+			j.abandon(t, check, own.crash)
 		case own.Runs == 0: // nothing is known about the student's Raft
 		case j.Points.share(own.Passed, own.Runs) == 1:
 			t.Untested = needsOwnRaft
@@ -84,6 +91,13 @@ func (j *job) runOnOwnRaft(ctx context.Context) error {
 				Text: "The fault is in the service: this is a failure on the textbook Raft, and yours does not avoid it."}
 		}
 	})
+	if !isComputersFault(err) {
+		return err
+	}
+	for _, t := range original {
+		j.abandon(t, check, err)
+	}
+	return nil
 }
 
 // runOnOtherRaft runs tests on the Raft that the points do not come from, and calls done with each. It does nothing if
@@ -95,7 +109,8 @@ func (j *job) runOnOtherRaft(ctx context.Context, tests []*Test, needsRun func(*
 	w := j.newWorker(filepath.Join(j.dir, otherRaftProgram))
 	defer w.stopHost()
 	err := j.build(ctx, j.source, w.program, !j.Points.UseTextbook)
-	if built := (*builder.BuildError)(nil); errors.Is(err, builder.ErrNoRaftBelow) || errors.As(err, &built) {
+	built := (*builder.BuildError)(nil)
+	if errors.Is(err, builder.ErrNoRaftBelow) || errors.As(err, &built) && !isComputersFault(err) {
 		return nil
 	}
 	if err != nil {

@@ -42,6 +42,9 @@ func (c *Course) CheckClean(ctx context.Context, p *Points) error {
 		Path: toolchain.Executable(temp, "tests"), Dir: temp, Env: []string{"TMPDIR=" + temp, "TMP=" + temp},
 	}
 	_, err = c.Build(ctx, "", program.Path)
+	if isComputersFault(err) {
+		return fmt.Errorf("the build of %s did not finish, so run the same command again: %w", c.Dir, err)
+	}
 	if built := (*builder.BuildError)(nil); errors.As(err, &built) {
 		c.BuildError = FirstLine(built.Lines)
 		file, _, _ := strings.Cut(c.BuildError, ":")
@@ -63,6 +66,9 @@ func (c *Course) CheckClean(ctx context.Context, p *Points) error {
 		stop()
 		if ctx.Err() != nil || err != nil && !errors.Is(err, context.DeadlineExceeded) {
 			return cmp.Or(ctx.Err(), err)
+		}
+		if err == nil && r.Failure != nil && strings.Contains(r.Failure.Message, "signal: killed") {
+			return fmt.Errorf("Test%s was killed on the files of %s, so run the same command again", test.Name, c.Dir)
 		}
 		if r.Verdict == suite.Passed {
 			return fmt.Errorf("%s already passes Test%s, so its files would earn points for students who omit them. "+

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 
@@ -64,16 +65,24 @@ func (g *grading) exam(ctx context.Context, h *Submission, seed uint64) (json.Ra
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-	s, _ := stage(h, filepath.Join(dir, "source"), "")
+	s, selection := stage(h, filepath.Join(dir, "source"), "")
+	if s == nil && diskFull.MatchString(selection.Problem) {
+		return nil, unfinishedExam(h, errors.New(selection.Problem))
+	}
 	if s == nil {
 		return nil, nil // the submission has no Raft
 	}
 	w := &worker{grading: g, program: filepath.Join(dir, "submission.wasm"), timeouts: &timeouts{}}
-	if err := g.build(ctx, s, w.program, false); err != nil {
+	if err := g.build(ctx, s, w.program, false); isComputersFault(err) {
+		return nil, unfinishedExam(h, err)
+	} else if err != nil {
 		return nil, g.environmentError(ctx, err)
 	}
 	defer w.stopHost()
 	answer, err := w.request(ctx, runner.Request{Exam: true, Seed: seed})
+	if isComputersFault(err) {
+		return nil, unfinishedExam(h, err)
+	}
 	var asked []json.RawMessage
 	if err == nil && json.Unmarshal(answer, &asked) == nil && len(asked) >= minQuestions {
 		return bytes.Clone(answer), nil
@@ -82,6 +91,10 @@ func (g *grading) exam(ctx context.Context, h *Submission, seed uint64) (json.Ra
 		return nil, err
 	}
 	return nil, nil
+}
+
+func unfinishedExam(h *Submission, err error) error {
+	return fmt.Errorf("this computer did not finish the exam of %s, so run the same command again: %w", h.Name, err)
 }
 
 // aboutTextbook returns questions about the textbook's Raft, as JSON.

@@ -17,6 +17,7 @@
 //	saved.go        decides which results a later grading reuses
 //	build.go        compiles a submission; unbuilt.go says why that failed, and leftout.go notices omitted files
 //	zero.go         decides between 0 points and an empty grade
+//	computer.go     recognizes a killed process or a full disk, which gives no grade
 //	blame.go        repeats a service's failures on another Raft
 //	runs.go         decides how often a test runs; schedule.go predicts that for the plan
 //	delays.go       chooses the seeds, and notices a failure that needs the lab's delays

@@ -81,7 +81,7 @@ func (j *job) test(ctx context.Context) error {
 		return nil
 	case errors.As(err, &noResult):
 		m.Problem, m.Tests, m.Points = "the sandbox could not start it: "+noResult.why, nil, 0
-		m.Remedy = "grade again, with a smaller -parallel if memory is low"
+		m.Remedy = gradeAgain
 		return nil
 	case err != nil:
 		return err

@@ -80,7 +80,11 @@ func (j *job) checkRaces(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		t.RaceCheck = raceCheckOf(r, err).under(j.Points.Races)
+		if j.Points.Races == RacesCount && t.Points > 0 && isComputersFault(err) {
+			j.abandon(t, "its check for data races", err)
+		} else {
+			t.RaceCheck = raceCheckOf(r, err).under(j.Points.Races)
+		}
 		j.Points.score(j.card)
 		if err := errors.Join(j.save(), j.notify()); err != nil {
 			return err

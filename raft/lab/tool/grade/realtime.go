@@ -53,7 +53,7 @@ func (t *Test) compareClocks(passes func(run int, real bool) (bool, error)) erro
 	}
 	for run := range realRuns {
 		if ok, err := passes(run, true); !ok {
-			t.Confirmed = true
+			t.Confirmed = err == nil
 			return err
 		}
 	}
@@ -73,12 +73,14 @@ func (j *job) compareClocks(ctx context.Context, w *worker) error {
 			err := t.compareClocks(func(run int, real bool) (bool, error) {
 				seed := j.Points.seed(run)
 				r, err := w.run(ctx, runner.Request{Test: t.ID, Seed: seed, Real: real, Mode: suite.CourseOnly})
-				if noResult := (*noResultError)(nil); errors.As(err, &noResult) {
+				if noResult := (*noResultError)(nil); errors.As(err, &noResult) && !noResult.crashed {
 					return false, nil
 				}
 				return r.Verdict == suite.Passed, err
 			})
-			if err != nil {
+			if isComputersFault(err) {
+				j.abandon(t, "its comparison with real time", err)
+			} else if err != nil {
 				return err
 			}
 		}

@@ -95,7 +95,7 @@ func TestResultOfAKilledSandboxIsNotReused(t *testing.T) {
 		"a pass":                    {pass, "nothing", "", true},
 		"a failure":                 {fail, "nothing", "", true},
 		"killed in the second run":  {pass, "3000006", "grade again", false},
-		"killed in a real-time run": {fail, "real", "", false},
+		"killed in a real-time run": {fail, "real", "grade again", false},
 	} {
 		p := parsePoints(t, nil, "runs 2\nInitialElection 1")
 		script := fmt.Sprintf("while read request; do case $request in *%s*) exit 137;; esac; echo '%s'; done\n",

@@ -66,6 +66,15 @@ type Test struct {
 	sample   int  // see Points.sample
 	findings bool // Points.Findings
 	results  []builder.Result
+	crash    error // of the sandbox, if that is why the test is Untested
+}
+
+// hasPassed reports whether a test has earned all its points. One that is worth none must have passed every run.
+func (t *Test) hasPassed() bool {
+	if t.MaxPoints > 0 {
+		return t.Points >= t.MaxPoints
+	}
+	return t.hasRun() && t.Passed == t.Runs && (t.RaceCheck == nil || !t.RaceCheck.Counts)
 }
 
 // failures returns the test's first failure and its first finding, where present.

@@ -1,6 +1,7 @@
 package grade
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,6 +32,10 @@ func (j *job) explainBuildError(ctx context.Context, err error) {
 	}
 	doubt := j.findDefect(ctx)
 	if m.proof == hasDefect {
+		return
+	}
+	if isComputersFault(err) {
+		m.Problem, m.Remedy = "its build did not finish:\n"+cmp.Or(built.Lines, "the go command was killed"), gradeAgain
 		return
 	}
 	if missing := j.Points.missing(j.source); len(missing) > 0 && j.Points.Course == nil { // a course may supply them

@@ -10,7 +10,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -64,6 +63,9 @@ func (w *worker) runTest(ctx context.Context, t *Test, needsRun func(*Test) bool
 			return err
 		case !noResult.hung: // a faster computer, or one with more memory, might have finished the run
 			t.Untested = noResult.why
+			if noResult.crashed {
+				t.crash = err
+			}
 		case w.Points.Course != nil:
 			// go test has several threads, so the course's tests tolerate a busy loop that hangs the sandbox.
 			t.Untested = "in the sandbox, which has only one thread: " + noResult.why
@@ -120,7 +122,7 @@ func (w *worker) run(ctx context.Context, o runner.Request) (r builder.Result, e
 	}
 	if err := json.Unmarshal(answer, &r); err != nil {
 		w.stopHost()
-		return r, &noResultError{why: fmt.Sprintf("unreadable result: %v", err)}
+		return r, &noResultError{why: fmt.Sprintf("unreadable result: %v", err), crashed: true}
 	}
 	return r, nil
 }
@@ -171,8 +173,9 @@ func (w *worker) stopHost() {
 
 // A noResultError reports that the sandbox process crashed or was killed before it produced a result.
 type noResultError struct {
-	why  string
-	hung bool // a goroutine never blocked
+	why     string
+	hung    bool // a goroutine never blocked
+	crashed bool // the process has failed by itself, and not at a limit of time
 }
 
 func (e *noResultError) Error() string { return e.why }
@@ -198,7 +201,8 @@ type host struct {
 func (g *grading) startHost(ctx context.Context, program string) (*host, error) {
 	h := &host{}
 	h.ctx, h.stop = context.WithCancelCause(ctx)
-	args := append(g.Host[1:len(g.Host):len(g.Host)], HostCommand, program, filepath.Join(g.temp, "cache"))
+	// The native code takes 40 MB and serves only this program, so it lies beside the program, and is deleted with it.
+	args := append(g.Host[1:len(g.Host):len(g.Host)], HostCommand, program, program+".cache")
 	h.process = exec.CommandContext(h.ctx, g.Host[0], args...)
 	h.process.Env = []string{"PATH=" + os.Getenv("PATH")}
 	h.process.Stderr = &h.stderr
@@ -260,5 +264,5 @@ func (h *host) readLine(limit time.Duration) ([]byte, error) {
 	}
 	err := h.process.Wait()
 	why := fmt.Sprintf("the sandbox process exited: %v\n%s", err, h.stderr.String())
-	return nil, &noResultError{why: why}
+	return nil, &noResultError{why: why, crashed: true}
 }

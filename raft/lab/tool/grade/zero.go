@@ -35,6 +35,9 @@ func (p *Points) decide(m *Scorecard) {
 	case slices.ContainsFunc(m.Tests, (*Test).isUntested):
 		p.explainUntested(m)
 	}
+	if m.Remedy != "" && diskFull.MatchString(m.Problem) {
+		m.Problem, m.Remedy, m.Fix = "the disk is full\n"+m.Problem, freeDiskSpace(), ""
+	}
 }
 
 // enterGrade ends the remedies that leave a grade to the teacher. Each grading writes tabraft's own tables anew.
