@@ -124,7 +124,7 @@ func (f *gradeFlags) run(ctx context.Context, dir string, stdout, stderr io.Writ
 		return err
 	}
 	if f.gradescope != "" {
-		return f.writeGradescope(cmp.Or(f.linux, program), points, text, stdout)
+		return f.writeGradescope(dir, cmp.Or(f.linux, program), points, text, stdout)
 	}
 	o := grade.Options{
 		Points: points, Folder: filepath.Join(dir, grade.OutFolder), Host: []string{program}, Parallel: max(1, f.parallel),
@@ -133,6 +133,11 @@ func (f *gradeFlags) run(ctx context.Context, dir string, stdout, stderr io.Writ
 	if f.results != "" {
 		ctx, stop := context.WithDeadline(ctx, began.Add(gradingTime(f.time)))
 		defer stop()
+		if f.points != "" { // never follow a file inside the submission
+			if o.Choices, err = readChoices(filepath.Dir(f.points)); err != nil {
+				return err
+			}
+		}
 		summary, err := grade.GradeOne(ctx, dir, f.results, o)
 		fmt.Fprintln(printable{stdout}, summary) // printed, because Classroom 50's format has no field for the summary
 		return err
@@ -257,4 +262,13 @@ func (f *gradeFlags) readPoints(dir string, stderr io.Writer) (*grade.Points, []
 		return nil, nil, fmt.Errorf("-count must be from 1 to %d", grade.MaxRuns)
 	}
 	return points, text, nil
+}
+
+// readChoices returns the content of a folder's choices.txt, which need not exist.
+func readChoices(dir string) ([]byte, error) {
+	text, err := grade.ReadFile(filepath.Join(dir, grade.ChoicesFile), grade.MaxSettings)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, nil
+	}
+	return text, err
 }

@@ -5,6 +5,8 @@ package cli
 import (
 	"fmt"
 	"io"
+	"path/filepath"
+	"strings"
 	"time"
 
 	"tabraft/raft/lab/tool/grade"
@@ -27,19 +29,31 @@ func gradescopeSettings(cpu, limit time.Duration) (cpus int, timeout time.Durati
 	if 2*cpu <= gradingTime(limit) {
 		return 1, limit
 	}
-	cpus, timeout = 1, max(limit, maxGradescopeTime)
+	cpus, timeout = 1, maxGradescopeTime
 	for cpus < maxGradescopeCPUs && 2*cpu > time.Duration(cpus)*gradingTime(timeout) {
 		cpus *= 2
 	}
 	return cpus, timeout
 }
 
-func (f *gradeFlags) writeGradescope(program string, points *grade.Points, text []byte, stdout io.Writer) error {
+func (f *gradeFlags) writeGradescope(dir, program string, points *grade.Points, text []byte, stdout io.Writer) error {
+	choices, err := readChoices(dir)
+	if err != nil {
+		return err
+	}
+	classChoice, ignored, err := grade.ClassChoice(choices)
+	if err != nil {
+		return fmt.Errorf("%s: %w", filepath.Join(dir, grade.ChoicesFile), err)
+	}
+	if f.time > maxGradescopeTime {
+		f.time = maxGradescopeTime
+		fmt.Fprintf(stdout, "Gradescope allows at most %s, so that is the autograder's -time.\n", roughly(f.time))
+	}
 	_, cpu := points.Schedule()
 	cpus, timeout := gradescopeSettings(cpu, f.time)
 	autograder := grade.Autograder{
 		Program: program, Points: text, Course: points.Course, Runs: f.count, Limit: f.time, Parallel: cpus,
-		Lab: f.lab, Disclosure: f.disclose, Download: f.download,
+		Lab: f.lab, Disclosure: f.disclose, Download: f.download, Choices: choices,
 	}
 	if f.lab == localLab {
 		autograder.Lab = ""
@@ -59,6 +73,13 @@ func (f *gradeFlags) writeGradescope(program string, points *grade.Points, text 
 	}
 	if cpu > time.Duration(cpus)*gradingTime(timeout) {
 		fmt.Fprintf(stdout, "Even then its score would be provisional, so ask for fewer runs in %s.\n", pointsFile)
+	}
+	if classChoice != "" {
+		fmt.Fprintf(stdout, "It grades %s, as %s says.\n", classChoice, grade.ChoicesFile)
+	}
+	if len(ignored) > 0 {
+		fmt.Fprintf(stdout, "It does not know who has submitted, so it ignores the lines of %s for: %s.\n",
+			grade.ChoicesFile, strings.Join(ignored, "; "))
 	}
 	if autograder.Lab == "" {
 		fmt.Fprintln(stdout, "The results have no links to the browser lab; -lab names a site that students can reach.")

@@ -5,7 +5,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -51,11 +50,11 @@ func (c *gradedClass) makePlan(ctx context.Context) error {
 		return err
 	}
 	c.submissions = download.Submissions
-	text, err := grade.ReadFile(choices, grade.MaxSettings)
+	text, err := readChoices(c.dir)
 	if err == nil {
 		err = grade.ReadChoices(text, c.submissions)
 	}
-	if err != nil && !errors.Is(err, os.ErrNotExist) {
+	if err != nil {
 		return fmt.Errorf("%s: %w", choices, err)
 	}
 	var platforms []string

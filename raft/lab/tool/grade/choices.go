@@ -25,39 +25,60 @@ const everybody = "*"
 //	*: assignment4/src/raft
 //	Jane Doe 1201: lab3.zip/src/raft
 func ReadChoices(file []byte, all []*Submission) error {
+	classChoice, err := parseChoices(file, func(who, choice string) error {
+		switch matches := submissionsOf(who, all); {
+		case len(matches) != 1:
+			return fmt.Errorf("%d submissions have this name; copy the line that -plan prints", len(matches))
+		case matches[0].Choice != "":
+			return errors.New("an earlier line already chooses for this student")
+		default:
+			matches[0].Choice = choice
+			return nil
+		}
+	})
+	for _, s := range all {
+		s.ClassChoice = classChoice
+	}
+	return err
+}
+
+// ClassChoice returns the path that ChoicesFile chooses for the class, or "". An autograder follows only that line,
+// because it does not know the students' names. ignored has the students with lines of their own.
+func ClassChoice(file []byte) (choice string, ignored []string, err error) {
+	choice, err = parseChoices(file, func(who, _ string) error {
+		ignored = append(ignored, who)
+		return nil
+	})
+	return choice, ignored, err
+}
+
+// parseChoices returns the choice for the class, and calls forStudent with each other line.
+func parseChoices(file []byte, forStudent func(who, choice string) error) (classChoice string, err error) {
 	text, err := input.Text(file)
 	if err != nil {
-		return err
+		return "", err
 	}
-	classChoice := ""
 	for i, line := range strings.Split(text, "\n") {
 		if line = strings.TrimSpace(line); line == "" || strings.HasPrefix(line, "#") {
 			continue
 		}
 		who, choice, ok := strings.Cut(line, ":")
 		who, choice = strings.TrimSpace(who), cmp.Or(strings.TrimSpace(choice), ".")
-		switch matches := submissionsOf(who, all); {
+		switch {
 		case !ok:
 			err = errors.New("expected a student, a colon and a path, as -plan prints them")
-		case who == everybody && classChoice != "":
+		case who != everybody:
+			err = forStudent(who, choice)
+		case classChoice != "":
 			err = errors.New("an earlier line already chooses for the class")
-		case who == everybody:
-			classChoice = choice
-		case len(matches) != 1:
-			err = fmt.Errorf("%d submissions have this name; copy the line that -plan prints", len(matches))
-		case matches[0].Choice != "":
-			err = errors.New("an earlier line already chooses for this student")
 		default:
-			matches[0].Choice = choice
+			classChoice = choice
 		}
 		if err != nil {
-			return fmt.Errorf("line %d, %q: %w", i+1, line, err)
+			return "", fmt.Errorf("line %d, %q: %w", i+1, line, err)
 		}
 	}
-	for _, s := range all {
-		s.ClassChoice = classChoice
-	}
-	return nil
+	return classChoice, nil
 }
 
 // submissionsOf returns the submissions that a name in ChoicesFile can mean.

@@ -97,8 +97,10 @@ func (ch *chooser) choose(all []candidate) (candidate, Selection) {
 	}
 	meant := matchingClassChoice(namesOf(all), choice)
 	if len(meant) == 0 {
-		return ch.undecided(fmt.Sprintf("%s names %s for the class, where there is nothing to grade", ChoicesFile,
-			choice), all)
+		why := fmt.Sprintf("%s names %s for the class, where there is nothing to grade", ChoicesFile, choice)
+		none, s := ch.undecided(why, all)
+		s.Fix = "put the code of this assignment into " + choice
+		return none, s
 	}
 	// Several attempts or copies of a repository may have that folder.
 	chosen, s := ch.chooseVersion(slices.DeleteFunc(slices.Clone(all), func(c candidate) bool {

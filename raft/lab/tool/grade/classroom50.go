@@ -27,7 +27,7 @@ func Classroom50(m *Scorecard, environment func(string) string, now time.Time) (
 	}
 	tests := []test{}
 	for _, t := range m.Tests {
-		tests = append(tests, test{t.Name, t.Points >= t.MaxPoints, whole(t.Points), whole(t.MaxPoints)})
+		tests = append(tests, test{t.Name, t.hasPassed(), whole(t.Points), whole(t.MaxPoints)})
 	}
 	result["tests"] = tests
 	return json.MarshalIndent(result, "", " ")

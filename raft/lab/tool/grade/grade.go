@@ -69,6 +69,8 @@ type Options struct {
 	Lab string
 	// Disclosure limits what students see of their results, by date. If it is nil, they see everything.
 	Disclosure disclosure.Plan
+	// Choices is the content of ChoicesFile for GradeOne, which follows its line for the class.
+	Choices []byte
 	// Version is tabraft's version. Saved results of another version are discarded.
 	Version string
 	// OnTest, if not nil, is called with a submission's scorecard before the first test and after each test. Such

@@ -48,8 +48,8 @@ exec /autograder/source/tabraft lab grade -parallel {parallel} -time {time} {fla
 type Autograder struct {
 	// Program is the path of tabraft for linux/amd64.
 	Program string
-	// Points is the content of points.txt.
-	Points []byte
+	// Points and Choices are the contents of points.txt and ChoicesFile.
+	Points, Choices []byte
 	// Course, if not nil, is copied into the autograder, and its tests determine the grades.
 	Course *Course
 	// Runs, if not 0, overrides the number of runs in Points. Limit is the time for one submission.
@@ -98,7 +98,8 @@ func (a *Autograder) Write(dir string) error {
 			return err
 		}
 	}
-	if err := toolchain.WriteFiles(dir, map[string]string{"points.txt": string(a.Points)}); err != nil {
+	settings := map[string]string{"points.txt": string(a.Points), ChoicesFile: string(a.Choices)}
+	if err := toolchain.WriteFiles(dir, settings); err != nil {
 		return err
 	}
 	for name, text := range a.scripts() {

@@ -83,3 +83,22 @@ func TestOldImageKeepsItsBuildCache(t *testing.T) {
 	_, err := os.Stat(filepath.Join(dir, entry))
 	must.Succeed(t, err)
 }
+
+func TestFailedTestWithoutPointsIsNotGreen(t *testing.T) {
+	p := parsePoints(t, nil, "runs 1\nTestReElection 0")
+	for passed := range 2 {
+		m := &Scorecard{Tests: p.tests([]*Test{{ID: "ReElection2A", Runs: 1, Passed: passed}})}
+		p.score(m)
+		gradescope, err := Gradescope(m, Options{})
+		classroom, err2 := Classroom50(m, os.Getenv, time.Now())
+		junit, err3 := JUnit([]*Scorecard{m})
+		must.Succeed(t, errors.Join(err, err2, err3))
+		for green, text := range map[string][]byte{
+			`"status": "passed"`: gradescope, `"passed": true`: classroom, `failures="0"`: junit,
+		} {
+			if strings.Contains(string(text), green) != (passed == 1) {
+				t.Errorf("with %d passed runs:\n%s", passed, text)
+			}
+		}
+	}
+}

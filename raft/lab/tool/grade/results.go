@@ -47,6 +47,9 @@ func GradeOne(ctx context.Context, dir, results string, o Options) (summary stri
 		return write(&interim)
 	}
 	h := &Submission{Identity: Identity{Name: "submission"}, Parts: []gradebook.Part{{Path: dir, Name: "."}}}
+	if h.ClassChoice, _, err = ClassChoice(o.Choices); err != nil {
+		return "", fmt.Errorf("%s: %w", ChoicesFile, err)
+	}
 	all, err := Grade(ctx, []*Submission{h}, o)
 	if err == nil {
 		err = write(all[0])
@@ -120,7 +123,7 @@ func Gradescope(m *Scorecard, o Options) ([]byte, error) {
 	m, _ = o.forStudent(m)
 	for i, t := range m.Tests {
 		status, output := "passed", t.describe()
-		if t.Points < t.MaxPoints {
+		if !t.hasPassed() {
 			status = "failed"
 		}
 		if t.Failure != nil && m.Link != "" {

@@ -232,7 +232,7 @@ func JUnit(all []*Scorecard) ([]byte, error) {
 		}
 		for _, t := range m.Tests {
 			switch {
-			case t.Points >= t.MaxPoints:
+			case t.hasPassed():
 				add(t.Name, nil)
 			case t.RaceCheck != nil && t.RaceCheck.Counts:
 				add(t.Name, &failure{t.RaceCheck.Race, t.describe()})
