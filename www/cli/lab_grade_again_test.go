@@ -131,3 +131,48 @@ func TestKeptCellIsListedWithTheNewGrade(t *testing.T) {
 		t.Error(out)
 	}
 }
+
+func TestNextAssignmentKeepsThePreviousTables(t *testing.T) {
+	dir := classFolder(t, map[string]string{"list.csv": "Name,Lab 1,Lab 2,Lab 3\nJane Doe,,,\n"})
+	for _, c := range []struct {
+		points, column string
+		lists, tables  int // how many are kept afterwards
+	}{
+		{"3A 10", "Lab 1", 0, 0},
+		{"3A 11", "Lab 1", 0, 0}, // a correction
+		{"3B 12", "Lab 2", 1, 1},
+		{"3B 12", "Lab 3", 2, 1},
+		{"3B 12\n3C 1", "Lab 3", 3, 2},
+	} {
+		must.Succeed(t, toolchain.WriteFiles(dir, map[string]string{pointsFile: c.points}))
+		out := gradeAgain(t, dir, "-table", filepath.Join(dir, "list.csv"), "-column", c.column, "-max", "10")
+		if strings.Count(out, "list-previous-") != c.lists || strings.Count(out, "marks-previous-") != c.tables ||
+			strings.Contains(out, "belong to nobody") {
+			t.Fatalf("%+v:\n%s", c, out)
+		}
+	}
+	for _, row := range []string{"Jane Doe,0,,", "Jane Doe,,0,", "Jane Doe,0,11,"} {
+		if len(filesWith(t, dir, row)) != 1 {
+			t.Errorf("no table has the row %q", row)
+		}
+	}
+}
+
+func TestStudentCalledMarksIsNotSkippedSilently(t *testing.T) {
+	for file, want := range map[string]string{
+		"marks/src/raft1/raft.go": "holds a submission",
+		"marks/lab3.zip":          "rename that folder if it is a student's): lab3.zip",
+		"marks/README.md":         "rename that folder if it is a student's): README.md",
+	} {
+		_, out, errs := lab(t, "grade", "-plan", classFolder(t, map[string]string{file: ""}))
+		if !strings.Contains(out+errs, want) {
+			t.Errorf("%s:\n%s%s", file, out, errs)
+		}
+	}
+	dir := classFolder(t, map[string]string{})
+	gradeAgain(t, dir)
+	must.Succeed(t, toolchain.WriteFiles(dir, map[string]string{"marks/Jane Doe 7/corrected.go": ""}))
+	if out := gradeAgain(t, dir); strings.Contains(out, "rename that folder") {
+		t.Error(out)
+	}
+}

@@ -27,12 +27,17 @@ func (c *gradedClass) removeUploads() error {
 		return nil
 	}
 	tables := grade.Tables(c.dir)
-	return cmp.Or(tables.Remove(c.tableCopy(filepath.Ext(c.table))), tables.Remove(c.tableCopy(".csv")))
+	return cmp.Or(tables.Remove(c.tableCopy(filepath.Ext(c.table)), c.tableAssignment),
+		tables.Remove(c.tableCopy(".csv"), c.tableAssignment))
 }
 
 // listKeptTables reminds the teacher of the tables that this run or an earlier one has renamed.
 func (c *gradedClass) listKeptTables() {
-	edited, earlier := grade.Tables(c.dir).Kept()
+	edited, earlier, previous := grade.Tables(c.dir).Kept()
+	if len(previous) > 0 {
+		fmt.Fprintln(c.out)
+		c.list("Kept under a new name, because they may be of a previous assignment", previous)
+	}
 	if len(edited)+len(earlier) == 0 {
 		return
 	}
@@ -132,11 +137,11 @@ func (c *gradedClass) writeTable(all []*grade.Scorecard) (*grade.Filled, error) 
 		return nil, err
 	}
 	name := c.tableCopy(filepath.Ext(c.table))
-	if err := grade.Tables(c.dir).Write(name, filled.Table); err != nil {
+	if err := grade.Tables(c.dir).Write(name, filled.Table, c.tableAssignment); err != nil {
 		return nil, err
 	}
 	if filled.CSV != nil {
-		if err := grade.Tables(c.dir).Write(c.tableCopy(".csv"), filled.CSV); err != nil {
+		if err := grade.Tables(c.dir).Write(c.tableCopy(".csv"), filled.CSV, c.tableAssignment); err != nil {
 			return nil, err
 		}
 	}

@@ -30,6 +30,8 @@ type gradedClass struct {
 	submissions []*grade.Submission
 	// tableFile is the content of -table. It is read once, because grading takes long.
 	tableFile []byte
+	// tableAssignment is what the copy of -table gets the grades of.
+	tableAssignment grade.Assignment
 }
 
 // makePlan finds the submissions, validates the inputs, and prints what will be graded. It writes no files.
@@ -86,6 +88,8 @@ func (c *gradedClass) makePlan(ctx context.Context) error {
 	}
 	c.list("Not used, although most submissions have them", common)
 	c.list("Not used, because they belong to nobody", download.Skipped)
+	c.list(fmt.Sprintf("Not graded, because the results go into %s (rename that folder if it is a student's)",
+		c.options.Folder), grade.ForeignFiles(c.dir, own...))
 	c.printPoints()
 	if c.table != "" && !c.exam {
 		if err := c.planTable(planned); err != nil {
@@ -205,6 +209,7 @@ func (c *gradedClass) planTable(planned []*grade.Scorecard) error {
 	if err != nil {
 		return err
 	}
+	c.tableAssignment = grade.AssignmentOf(c.options.Points, c.submissions, filled.Column)
 	fmt.Fprintf(c.out, "Table: %s (%s, %s) has %s.\n  Its copy %s gets, in the column %q, %s.\n", c.table,
 		cmp.Or(filled.Export, "your own list"), filled.Format, countWithNoun(filled.Rows, "row"),
 		c.tableCopy(filepath.Ext(c.table)), filled.Column, c.scale(filled))

@@ -25,7 +25,7 @@ func TestFilesForStudentsOmitUndisclosedSteps(t *testing.T) {
 		Kind: rules.NoAgreement, Message: "secret", Finding: &secret, Timeline: &rules.Timeline{End: 77.5}}
 	run := builder.Result{Output: "my own line", Result: suite.Result{
 		Test: "Backup2B", Seed: 7, Verdict: suite.Failed, Failure: &failure}}
-	o := Options{Folder: t.TempDir(), Disclosure: plan}
+	o := Options{Points: &Points{}, Folder: t.TempDir(), Disclosure: plan}
 	all := []*Scorecard{{Identity: Identity{Name: "Ada"}, Link: "http://localhost/lab/#work=secret", Tests: []*Test{
 		{ID: "Backup2B", Name: "Backup3B", MaxPoints: 5, Runs: 2, Passed: 1, Failure: &run}}}}
 	must.Succeed(t, os.Mkdir(filepath.Join(o.Folder, "Ada"), 0o755))

@@ -24,8 +24,9 @@
 //	realtime.go     notices code that virtual time cannot judge
 //	worker.go       drives a sandbox process and enforces time limits
 //	host.go         the sandbox process; disk.go is its file system
+//	outputs.go      checks that the results can be written
 //	write.go        writes the results; disclosure.go limits what students see
-//	tables.go       keeps the tables that a teacher has edited
+//	tables.go       keeps the tables that a teacher has edited, and those of other assignments
 //
 // gradescope.go, results.go and classroom50.go implement autograders, exam.go exams, and copies.go and similar.go
 // the checks for copied code.

@@ -10,6 +10,7 @@ import (
 	"encoding/csv"
 	"encoding/json"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -368,5 +369,36 @@ func checkOutputs(t *testing.T, dir string, submissions []*Submission, all []*Sc
 		if found, _ := filepath.Glob(filepath.Join(similar, pattern)); len(found) == 0 {
 			t.Errorf("there is no %s to compare", pattern)
 		}
+	}
+}
+
+func TestKeptResultsAreNoSubmission(t *testing.T) {
+	dir := t.TempDir()
+	must.Succeed(t, toolchain.WriteFiles(dir, files{"anna/notes.txt": "", "ben/notes.txt": ""}))
+	o := Options{Points: parsePoints(t, nil, "3A 1"), Folder: filepath.Join(dir, OutFolder)}
+	all, err := Grade(t.Context(), found(t, dir), o)
+	must.Succeed(t, err)
+	must.Succeed(t, Write(dir, found(t, dir), all, o, json.Marshal))
+	results := files{FeedbackFile: ""}
+	must.Succeed(t, fs.WalkDir(os.DirFS(o.Folder), ".", func(name string, d fs.DirEntry, err error) error {
+		if !d.IsDir() {
+			results[name] = ""
+		}
+		return err
+	}))
+
+	for _, kept := range []files{
+		results.below("marks-3A"), results.below("lab 3A/marks").and("lab 3A/marks.csv", ""),
+		{"marks.zip": results.below("marks").zip(t), "3A.zip": results.zip(t), "3A.tgz": results.below("marks").tgz(t)},
+		results.and("raft/raft.go", smallRaft(1)).below("cleo"), // a student who has tried the grader
+	} {
+		must.Succeed(t, toolchain.WriteFiles(dir, kept))
+	}
+	var names []string
+	for _, s := range found(t, dir) {
+		names = append(names, s.Name)
+	}
+	if !slices.Equal(names, []string{"anna", "ben", "cleo"}) {
+		t.Errorf("the submissions are %q", names)
 	}
 }

@@ -32,9 +32,9 @@ var (
 // Find returns the submissions in a folder. It skips the results, and the paths in own, which are the teacher's files.
 func Find(dir string, own ...string) (*gradebook.Download, error) {
 	results := []string{filepath.Join(dir, OutFolder), filepath.Join(dir, TableFile)}
-	edited, earlier := Tables(dir).Kept()
+	edited, earlier, previous := Tables(dir).Kept()
 	reserved := append([]string{StudentsFolder, solutionFolder}, outFiles...)
-	return gradebook.Find(dir, slices.Concat(own, results, edited, earlier), reserved)
+	return gradebook.Find(dir, slices.Concat(own, results, edited, earlier, previous), reserved)
 }
 
 // FillTable writes each student's grade into a column. The points are scaled to the column's maximum grade.

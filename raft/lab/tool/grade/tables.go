@@ -6,17 +6,37 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 )
 
 // tables.go: teachers type into the tables that a grading has written. So a table is replaced or deleted only if
-// tabraft has written exactly that content. Any other one is renamed.
+// tabraft has written exactly that content, and for the same assignment. Any other one is renamed.
 
-// writtenFile, in OutFolder, has the hash of each table as tabraft has last written it.
-const writtenFile = "tables.json"
+// writtenFile, in OutFolder, has the hash of each table as tabraft has last written it. Under the table's name with
+// assignmentSuffix, it has the table's Assignment.
+const (
+	writtenFile      = "tables.json"
+	assignmentSuffix = "/assignment"
+)
+
+// An Assignment identifies what the grades in a table are for.
+type Assignment string
+
+// AssignmentOf returns the Assignment of a grading. column is the title of a gradebook's column, or "" for TableFile.
+// Other points for the same tests only correct an assignment.
+func AssignmentOf(p *Points, submissions []*Submission, column string) Assignment {
+	folder := ""
+	if len(submissions) > 0 {
+		folder = submissions[0].ClassChoice
+	}
+	tests := slices.Sorted(maps.Keys(p.ByTest))
+	return Assignment(hashOf(fmt.Appendf(nil, "%q %q %q %q", p.Service, tests, folder, column)))
+}
 
 // Tables writes the tables of the folder of submissions that it names: TableFile, and the gradebooks in OutFolder.
 type Tables string
@@ -25,15 +45,16 @@ func (dir Tables) path(names ...string) string {
 	return filepath.Join(string(dir), filepath.Join(names...))
 }
 
-// Write writes a table, and first renames an earlier one that may have been edited.
-func (dir Tables) Write(file string, content []byte) error {
+// Write writes a table, and first renames an earlier one that Remove would keep.
+func (dir Tables) Write(file string, content []byte, of Assignment) error {
 	if old, err := ReadFile(file, MaxTable); err != nil || !bytes.Equal(old, content) {
-		if err := dir.Remove(file); err != nil {
+		if err := dir.Remove(file, of); err != nil {
 			return err
 		}
 	}
 	written := dir.written()
 	written[dir.nameOf(file)] = hashOf(content)
+	written[dir.nameOf(file)+assignmentSuffix] = string(of)
 	text, _ := json.Marshal(written) // never fails for strings
 	if err := os.MkdirAll(dir.path(OutFolder), 0o755); err != nil {
 		return err
@@ -44,17 +65,21 @@ func (dir Tables) Write(file string, content []byte) error {
 	return writeAtomically(file, content)
 }
 
-// Remove deletes a table, or renames it if it may have been edited.
-func (dir Tables) Remove(file string) error {
+// Remove deletes a table, or renames it if it may have been edited, or may be of another assignment than next.
+func (dir Tables) Remove(file string, next Assignment) error {
 	content, err := ReadFile(file, MaxTable)
-	hash := dir.written()[dir.nameOf(file)]
+	written := dir.written()
+	hash, of := written[dir.nameOf(file)], Assignment(written[dir.nameOf(file)+assignmentSuffix])
+	isUnchanged := hashOf(content) == hash || dir.matchesOverview(content)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
 	case err != nil:
 		return err
-	case hashOf(content) == hash || dir.matchesOverview(content):
+	case isUnchanged && of == next:
 		err = os.Remove(file)
+	case isUnchanged:
+		err = os.Rename(file, unusedName(file, "previous"))
 	case hash == "":
 		err = os.Rename(file, unusedName(file, "earlier"))
 	default:
@@ -106,10 +131,11 @@ func unusedName(file, label string) string {
 	}
 }
 
-var keptName = regexp.MustCompile(`^(.*)-(edited|earlier)-\d+(\.\w+)?$`)
+var keptName = regexp.MustCompile(`^(.*)-(edited|earlier|previous)-\d+(\.\w+)?$`)
 
-// Kept returns the renamed tables that still exist: those that were edited, and those of which tabraft had no record.
-func (dir Tables) Kept() (edited, earlier []string) {
+// Kept returns the renamed tables that still exist: those that were edited, those of which tabraft had no record, and
+// those of previous assignments.
+func (dir Tables) Kept() (edited, earlier, previous []string) {
 	for _, folder := range []string{".", OutFolder} {
 		entries, _ := os.ReadDir(dir.path(folder))
 		for _, e := range entries {
@@ -118,12 +144,14 @@ func (dir Tables) Kept() (edited, earlier []string) {
 			case folder == "." && m[1]+m[3] != TableFile: // a student's file
 			case m[2] == "edited":
 				edited = append(edited, dir.path(folder, e.Name()))
+			case m[2] == "previous":
+				previous = append(previous, dir.path(folder, e.Name()))
 			default:
 				earlier = append(earlier, dir.path(folder, e.Name()))
 			}
 		}
 	}
-	return edited, earlier
+	return edited, earlier, previous
 }
 
 // Gradebooks returns the gradebooks that runs have written into OutFolder, and that still exist.

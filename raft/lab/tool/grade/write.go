@@ -26,47 +26,8 @@ const (
 	TableFile = "marks.csv"
 )
 
-// outFiles are the files in OutFolder.
-var outFiles = []string{"index.html", "junit.xml", "marks.json", ExamFile, FeedbackFile, writtenFile}
-
-// tableStart is the beginning of TableFile. Before the first grading, any other file of that name is the teacher's.
-const tableStart = "name,points,of,"
-
 // byteOrderMark makes Excel read a CSV file as UTF-8.
 const byteOrderMark = "\ufeff"
-
-// CheckOutputs returns an error if writing the results into dir would overwrite an input, or a file that tabraft did
-// not write.
-func CheckOutputs(dir string, inputs ...string) error {
-	table, folder := filepath.Join(dir, TableFile), filepath.Join(dir, OutFolder)
-	old, err := ReadFile(table, MaxTable)
-	isForeign := len(old) > 0 && !strings.HasPrefix(strings.TrimPrefix(string(old), byteOrderMark), tableStart)
-	if err == nil && isForeign && !gradebook.IsFolder(folder) {
-		return fmt.Errorf("%s would be replaced, but tabraft did not write it: move or rename it", table)
-	}
-	if entries, _ := os.ReadDir(folder); slices.ContainsFunc(entries, func(e os.DirEntry) bool {
-		return filepath.Ext(e.Name()) == ".go" || e.Name() == ".git"
-	}) || gradebook.IsFolder(filepath.Join(folder, "src", "raft")) {
-		return fmt.Errorf("the grades go into %s, but that folder holds a submission: rename it", folder)
-	}
-	outputs := []string{table}
-	for _, name := range outFiles {
-		outputs = append(outputs, filepath.Join(folder, name))
-	}
-	for _, input := range inputs {
-		if slices.ContainsFunc(outputs, func(output string) bool { return SameFile(input, output) }) {
-			return fmt.Errorf("%s would be replaced by the grades: move or rename it", input)
-		}
-	}
-	return nil
-}
-
-// SameFile reports whether two paths lead to one file.
-func SameFile(a, b string) bool {
-	one, err := os.Stat(a)
-	other, otherErr := os.Stat(b)
-	return err == nil && otherErr == nil && os.SameFile(one, other)
-}
 
 // Table returns the grades as a CSV file: a row for each student, and a column for each test.
 func Table(all []*Scorecard) ([]byte, error) {
@@ -322,7 +283,7 @@ func Write(dir string, submissions []*Submission, all []*Scorecard, o Options, p
 	}
 	table, err := Table(all)
 	if err == nil {
-		err = Tables(dir).Write(filepath.Join(dir, TableFile), table)
+		err = Tables(dir).Write(filepath.Join(dir, TableFile), table, AssignmentOf(o.Points, submissions, ""))
 	}
 	if err == nil {
 		err = removeStalePages(o.Folder, submissions)

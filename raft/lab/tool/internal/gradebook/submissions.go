@@ -175,9 +175,10 @@ func (f *finder) list(dir string) (*Download, error) {
 	for _, e := range entries {
 		at, s := filepath.Join(dir, e.Name()), named[e.Name()]
 		delete(named, e.Name())
+		mayBeSubmission := e.IsDir() || e.Type().IsRegular() && submission.Stem(e.Name()) != e.Name()
 		switch {
 		case s != nil:
-		case e.IsDir() && MadeByTabraft(os.DirFS(at), "."):
+		case e.IsDir() && MadeByTabraft(os.DirFS(at), "."), mayBeSubmission && isResults(at):
 			d.Skipped = append(d.Skipped, f.relative(at))
 			continue
 		case e.IsDir():
