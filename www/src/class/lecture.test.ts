@@ -326,7 +326,7 @@ test("a file of an earlier version keeps its labels, and gets back a lost quiz a
 });
 
 for (const isFrozen of [false, true]) {
-  test(`a second tab that is ${isFrozen ? "frozen" : "awake"} does not bring a deleted class back, but its file does`, () => {
+  test(`a deleted class returns from its file, but not from ${isFrozen ? "a frozen" : "an open"} tab`, () => {
     const { lecture, teacher } = classOf("Ann");
     const { code } = teacher.room;
     const file = teacher.saveFile();

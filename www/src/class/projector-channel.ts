@@ -3,7 +3,7 @@
 import type { Timeline } from "../pictures/timeline";
 import type { ProjectorState } from "./board";
 
-/** Each class has its own channel. All of its teacher's tabs and projectors are on it, and get each other's messages. */
+/** Each class has its own channel, on which all its tabs and projectors get each other's messages. */
 export function projectorChannel(code: string): BroadcastChannel {
   return new BroadcastChannel(`tabraft.projector.${code}`);
 }

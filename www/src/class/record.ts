@@ -41,8 +41,8 @@ function latestFirst(a: Version, b: Version): number {
 }
 
 /**
- * Identifies a version's paper. Pages of earlier releases send no id, and each of their tabs hands in its own copy. Such
- * a copy is taken for another paper, so that it lowers no mark.
+ * Identifies a version's paper. Pages of earlier releases send no id, and each of their tabs hands in its own copy.
+ * Such a copy is taken for another paper, so that it lowers no mark.
  */
 function idOf(version: Version): number | string {
   return version.paper ?? (version.done ? JSON.stringify(version) : "");

@@ -19,7 +19,7 @@ const tabKey = "tabraft/teacher";
  * stored again, because a browser that is short of space also deletes data.
  */
 const deletedKey = (code: string): string => `tabraft.deleted-class.${code}`;
-/** The maximum size of a class file, in bytes. The most students with a paper in each of the most quizzes take 13 MB. */
+/** The maximum size of a class file, in bytes. A full class with a paper per student and quiz takes 13 MB. */
 export const maxFileSize = 64 << 20;
 
 const rosterKeys = new RegExp(

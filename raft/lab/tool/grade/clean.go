@@ -68,7 +68,8 @@ func (c *Course) CheckClean(ctx context.Context, p *Points) error {
 			return cmp.Or(ctx.Err(), err)
 		}
 		if err == nil && r.Failure != nil && strings.Contains(r.Failure.Message, "signal: killed") {
-			return fmt.Errorf("Test%s was killed on the files of %s, so run the same command again", test.Name, c.Dir)
+			return fmt.Errorf("the run of Test%s was killed on the files of %s, so run the same command again",
+				test.Name, c.Dir)
 		}
 		if r.Verdict == suite.Passed {
 			return fmt.Errorf("%s already passes Test%s, so its files would earn points for students who omit them. "+

@@ -1,6 +1,6 @@
-// Seeded histories of two classes in which every copy can be stale. For the first class, the teacher has two tabs on one
-// laptop, and a second laptop. Two students each have two tabs on one device, and a second device. Further students of
-// both classes share a computer. Pages reload and go offline, old files are opened, and messages are late, lost or
+// Seeded histories of two classes in which every copy can be stale. For the first class, the teacher has two tabs on
+// one laptop, and a second laptop. Two students each have two tabs on one device, and a second device. Further students
+// of both classes share a computer. Pages reload and go offline, old files are opened, and messages are late, lost or
 // repeated.
 
 import assert from "node:assert/strict";
