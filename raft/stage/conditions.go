@@ -203,7 +203,7 @@ var conditions = map[string]func(what string) condition{
 	// up 3, cut 3, candidate 3: server 3 is running, is cut off, is a candidate.
 	"up": func(id string) condition { return func(w *World) bool { return w.host(number(id)).core != nil } },
 	"cut": func(id string) condition {
-		return func(w *World) bool { return w.displayState(w.host(number(id))).cut }
+		return func(w *World) bool { return w.isCutOff(w.host(number(id))) }
 	},
 	"candidate": func(id string) condition {
 		return func(w *World) bool { return w.host(number(id)).seen.Role == raft.Candidate }
@@ -254,7 +254,7 @@ func (h *host) lastIsCommand() bool {
 
 // lacksQuorum reports whether the servers that are up and connected are fewer than a quorum.
 func (w *World) lacksQuorum() bool {
-	return 2*w.countHosts(func(h *host) bool { return h.core != nil && !w.displayState(h).cut }) <= len(w.hosts)
+	return 2*w.countHosts(func(h *host) bool { return h.core != nil && !w.isCutOff(h) }) <= len(w.hosts)
 }
 
 func (w *World) countHosts(is func(*host) bool) (n int) {

@@ -65,7 +65,8 @@
 //	cut 3 [1-4]
 //	    cuts all links of server 3, or one link. A cut link loses its messages.
 //	heal [3] [1-4]
-//	    restores these links, or all links.
+//	    restores these links, or all links. Server 3 still does not reach the
+//	    servers that remain cut off.
 //	partition 1,2 3,4,5
 //	    cuts the links between groups, and restores the links within them.
 //	network

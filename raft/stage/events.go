@@ -292,13 +292,7 @@ func (w *World) show(h *host) {
 // displayState returns a server's current state for display, or its last state if it is down.
 func (w *World) displayState(h *host) displayedState {
 	is := h.shown
-	apart := 0
-	for l := range w.cutLinks {
-		if l.from == h.id {
-			apart++
-		}
-	}
-	is.up, is.cut = h.core != nil, 2*apart >= len(w.hosts)
+	is.up, is.cut = h.core != nil, w.isCutOff(h)
 	if !is.up {
 		is.timer, is.timerEnd = "", 0
 		return is

@@ -17,6 +17,8 @@ type host struct {
 	seed uint64
 	core *raft.Core // nil while crashed
 	now  time.Duration
+	// isolated is set while the command "cut" has cut off this server from all others.
+	isolated bool
 
 	disk       raft.Stored
 	manual     bool         // saves wait for the command "save"

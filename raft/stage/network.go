@@ -166,6 +166,7 @@ func (w *World) partition(a args) {
 	}
 	w.beginInput(0)
 	for _, x := range w.hosts {
+		x.isolated = false
 		for _, y := range w.hosts {
 			w.setCut(x.id, y.id, group[x.id] != group[y.id])
 		}
@@ -174,35 +175,52 @@ func (w *World) partition(a args) {
 	w.printf("ok")
 }
 
-// eachLink calls f for the links that the given words name: 3 means all links of server 3, 1-4 means one link.
-func (w *World) eachLink(words []string, f func(a, b raft.ID)) {
-	for _, word := range words {
-		if a, b, one := strings.Cut(word, "-"); one {
-			f(number(a), number(b))
-			continue
-		}
-		for _, h := range w.hosts {
-			f(number(word), h.id)
-		}
-	}
-}
-
 func (w *World) cut(a args) {
 	a.word(0)
-	w.beginInput(0)
-	w.eachLink(a.words, func(a, b raft.ID) { w.setCut(a, b, true) })
-	w.showAll()
-	w.printf("ok")
+	w.changeLinks(a.words, true)
 }
 
 func (w *World) heal(a args) {
-	w.beginInput(0)
-	if len(a.words) == 0 {
-		clear(w.cutLinks)
+	if len(a.words) > 0 {
+		w.changeLinks(a.words, false)
+		return
 	}
-	w.eachLink(a.words, func(a, b raft.ID) { w.setCut(a, b, false) })
+	w.partition(a) // without groups, all servers are in the same one
+}
+
+// changeLinks cuts or restores the links that the words name: 3 means all links of server 3, and 1-4 means one link.
+func (w *World) changeLinks(words []string, apart bool) {
+	w.beginInput(0)
+	for _, word := range words {
+		if a, b, isLink := strings.Cut(word, "-"); isLink {
+			w.setCut(number(a), number(b), apart)
+			if !apart {
+				w.setIsolated(number(a), false)
+				w.setIsolated(number(b), false)
+			}
+			continue
+		}
+		w.setIsolated(number(word), apart)
+		for _, other := range w.hosts {
+			// A server that is reconnected still does not reach those that remain cut off.
+			w.setCut(number(word), other.id, apart || other.isolated)
+		}
+	}
 	w.showAll()
 	w.printf("ok")
+}
+
+func (w *World) setIsolated(id raft.ID, isolated bool) {
+	if h := w.host(id); h != nil {
+		h.isolated = isolated
+	}
+}
+
+// isCutOff reports whether a server is isolated, or on a side of a partition that has no majority. Its links to
+// isolated servers do not count, because the picture shows those servers as the cause.
+func (w *World) isCutOff(h *host) bool {
+	apart := w.countHosts(func(other *host) bool { return !other.isolated && w.cutLinks[link{h.id, other.id}] })
+	return h.isolated || 2*apart >= len(w.hosts)
 }
 
 func (w *World) network(args) {

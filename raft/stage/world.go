@@ -82,6 +82,11 @@ func (w *World) addHost(id raft.ID, disk raft.Stored) *host {
 	}
 	h := &host{id: id, cfg: w.cfg, disk: disk, seed: uint64(id) + w.seed*1_000_000, shown: displayedState{up: true}}
 	h.cfg.ID = id
+	for _, other := range w.hosts {
+		if other.isolated {
+			w.setCut(id, other.id, true)
+		}
+	}
 	w.hosts = append(w.hosts, h)
 	return h
 }
