@@ -147,7 +147,7 @@ func (w *World) showSent(f *flight) {
 // carriedEntries returns the entries in a message or, for a reply, the entries that it newly acknowledges.
 func (w *World) carriedEntries(m *raft.Message) []raft.Entry {
 	leader, h := w.host(m.To), w.host(m.From)
-	if m.Type != raft.AppendEntriesReply || m.Reject || !leader.leads() {
+	if m.Type != raft.AppendEntriesReply || m.Reject || !leader.leads() || h.core == nil {
 		return m.Entries
 	}
 	for _, p := range leader.core.Status().Progress {

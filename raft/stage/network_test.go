@@ -36,3 +36,12 @@ func TestMinorityIsDrawnAsCutOff(t *testing.T) {
 		t.Errorf("the picture labels %q as cut off", got)
 	}
 }
+
+func TestReplyOfStoppedServerCanBeDelayedAndDuplicated(t *testing.T) {
+	for _, command := range []string{"delay from=2 50ms", "repeat from=2"} {
+		s := openScenario(t, "new 1 2 3\ntick 1\nsettle\npropose 1 x=1\ndeliver to=2\ncrash 2")
+		if out, err := s.Do(s.at, command); err != nil || !strings.Contains(out, "AppendEntriesReply") {
+			t.Errorf("%s: %q, %v", command, out, err)
+		}
+	}
+}
