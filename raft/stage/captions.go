@@ -94,19 +94,3 @@ func (w *World) quorumAdvice() string {
 	}
 	return fmt.Sprintf("No quorum: elections and commits need %d of the %d servers. %s", quorum, len(w.hosts), advice)
 }
-
-// explainRefusal explains why a voter has refused its vote in the given RequestVoteReply.
-func (w *World) explainRefusal(voter *host, reply *raft.Message) string {
-	text := fmt.Sprintf("S%d refuses to vote for S%d", voter.id, reply.To)
-	if vote := voter.seen.Vote; vote != raft.None && vote != reply.To {
-		return fmt.Sprintf("%s: it has already voted for S%d in term %d", text, vote, voter.seen.Term)
-	}
-	if candidate := w.host(reply.To); candidate != nil {
-		own, other := &voter.seen.log, &candidate.seen.log
-		ownTerm, otherTerm := own.term(own.last()), other.term(other.last())
-		if ownTerm > otherTerm || ownTerm == otherTerm && own.last() > other.last() {
-			return text + ": its own log is more up-to-date"
-		}
-	}
-	return text
-}

@@ -91,17 +91,17 @@ type history struct {
 	prevTerms map[entryID]uint64      // the term of each entry's predecessor
 	commits   []committedEntry        // every committed entry
 	// These fields serve the goal conditions of lessons.
-	written     bool                // a write has been confirmed to a client
-	lastDiscard string              // describes the last command that was deleted from a log
-	lastRefusal string              // describes the last vote that was refused
-	received    map[voteKey]raft.ID // the votes that have reached their candidate
-	refused     map[raft.ID]bool    // candidates whose request for a vote was refused
+	written      bool                // a write has been confirmed to a client
+	lastDiscard  string              // describes the last command that was deleted from a log
+	lastRefusal  string              // describes the last vote that was refused
+	received     map[voteKey]raft.ID // the votes that have reached their candidate
+	refusedVotes map[refusedVote]bool
 }
 
 func newHistory() history {
 	return history{leaders: map[uint64]serverEvent{}, votes: map[voteKey]serverEvent{},
 		entries:   map[entryID]raft.Entry{},
-		prevTerms: map[entryID]uint64{}, refused: map[raft.ID]bool{}, received: map[voteKey]raft.ID{}}
+		prevTerms: map[entryID]uint64{}, refusedVotes: map[refusedVote]bool{}, received: map[voteKey]raft.ID{}}
 }
 
 // lastLedTerm returns the newest term that has had a leader, or 0.
@@ -319,7 +319,7 @@ func (w *World) checkDurable(h *host, m raft.Message) {
 	case m.Type == raft.RequestVote:
 		w.checkVote(h, m.Term, h.id)
 	case m.Type == raft.RequestVoteReply && m.Reject:
-		w.refused[m.To], w.lastRefusal = true, w.explainRefusal(h, &m)
+		w.noteRefusedVote(h, &m)
 	case m.Type == raft.RequestVoteReply:
 		w.checkVote(h, m.Term, m.To)
 	case (m.Type == raft.AppendEntries || m.Type == raft.InstallSnapshot || m.Type == raft.TimeoutNow) &&

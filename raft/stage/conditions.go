@@ -122,8 +122,10 @@ var conditions = map[string]func(what string) condition{
 	},
 	// replaced: a command was deleted from a log, because a new leader has a different entry at that index.
 	"replaced": func(string) condition { return func(w *World) bool { return w.lastDiscard != "" } },
-	// refused 3: server 3 asked for a vote and was refused.
-	"refused": func(id string) condition { return func(w *World) bool { return w.refused[number(id)] } },
+	// refuses outdated 2 3: server 2 has refused its vote to server 3, because its own log is more up-to-date.
+	"refuses outdated": func(ids string) condition { return hasRefused(ids, outdatedLog) },
+	// refuses second 3 2: server 3 has refused its vote to server 2, because it has voted for a third server.
+	"refuses second": func(ids string) condition { return hasRefused(ids, votedForAnother) },
 	// unanswered: a read waits at a server whose value is out of date.
 	"unanswered": func(string) condition {
 		return func(w *World) bool {
@@ -243,6 +245,12 @@ func parseCondition(text string) (condition, error) {
 		}
 	}
 	return nil, usagef("there is no condition %q", text)
+}
+
+// hasRefused returns the condition that the first of two servers has refused its vote to the second for this cause.
+func hasRefused(ids string, why cause) condition {
+	voter, candidate, _ := strings.Cut(ids, " ")
+	return func(w *World) bool { return w.refusedVotes[refusedVote{number(voter), number(candidate), why}] }
 }
 
 func (h *host) leads() bool { return h != nil && h.core != nil && h.seen.Role == raft.Leader }

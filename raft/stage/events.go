@@ -139,7 +139,7 @@ func (w *World) showSent(f *flight) {
 		}
 		o.raw("entries", list(terms))
 	}
-	o.text("text", sentenceOf(&f.Message))
+	o.text("text", strings.TrimSpace(sentenceOf(&f.Message)+" "+f.reason))
 	o.time("due", f.due)
 	w.add(o)
 }

@@ -165,7 +165,7 @@ func (w *World) ready(h *host) (raft.Ready, bool) {
 	}
 	for _, m := range rd.Messages {
 		w.checkDurable(h, m)
-		w.send(m)
+		w.send(m, w.rejectionIn(&m).sentence)
 	}
 	if rd.Snapshot != nil {
 		w.checkRestored(h, rd.Snapshot)

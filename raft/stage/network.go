@@ -49,7 +49,7 @@ func (w *World) deliver(a args) {
 		w.beginInput(f.sent + manualLatency)
 		w.take(&f)
 		if a.name == "repeat" {
-			w.send(f.Message)
+			w.send(f.Message, f.reason)
 		}
 		w.arrive(&f)
 	}
@@ -85,6 +85,7 @@ func (w *World) arrive(f *flight) {
 		w.printf("%d receives %s from %d", f.To, f.Type, f.From)
 	}
 	w.showReceived(f)
+	w.noteRequest(h, &f.Message)
 	if f.Type == raft.RequestVoteReply && !f.Reject && h.seen.Role == raft.Candidate {
 		w.received[voteKey{f.From, f.Term}] = f.To
 	}

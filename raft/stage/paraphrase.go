@@ -7,7 +7,8 @@ import (
 	"tabraft/raft"
 )
 
-// sentenceOf paraphrases a message as a sentence from its sender to its receiver.
+// sentenceOf paraphrases a message as a sentence from its sender to its receiver. The reason for a rejection
+// is in rejection.go.
 func sentenceOf(m *raft.Message) string {
 	end := "My log is empty."
 	if m.LogIndex > 0 {
@@ -35,12 +36,15 @@ func sentenceOf(m *raft.Message) string {
 		return fmt.Sprintf("After entry %d of term %d, append %s.", m.LogIndex, m.LogTerm, namesOf(m.Entries))
 	case raft.AppendEntriesReply:
 		if m.Reject {
-			return fmt.Sprintf("My log does not match at entry %d. Try entry %d.", m.LogIndex, m.Hint)
+			return "I reject your request."
 		}
 		return fmt.Sprintf("My log matches yours up to entry %d.", m.LogIndex)
 	case raft.InstallSnapshot:
 		return fmt.Sprintf("Here is a chunk of the snapshot up to entry %d.", m.LogIndex)
 	case raft.InstallSnapshotReply:
+		if m.Reject {
+			return "I reject this chunk."
+		}
 		return fmt.Sprintf("I have %d bytes of it.", m.Hint)
 	case raft.TimeoutNow:
 		return "Take over: campaign now."

@@ -34,6 +34,7 @@ type World struct {
 	net          []flight // in the order in which they were sent
 	sent         int      // the number of messages sent so far
 	cutLinks     map[link]bool
+	rejections   map[replyKey]rejection
 	bugs         [bugCount]bool
 	cfg          raft.Config
 	seed         uint64
@@ -58,6 +59,7 @@ type World struct {
 type flight struct {
 	raft.Message
 	number    int
+	reason    string        // why the message, which is a reply, rejects its request; "" if it does not, or if that is unknown
 	sent, due time.Duration // by the scenario's clock
 }
 
@@ -67,7 +69,7 @@ type link struct{ from, to raft.ID }
 // New returns an empty world.
 func New() *World {
 	w := &World{cutLinks: map[link]bool{}, arrivals: map[link]time.Duration{}, travel: rand.NewPCG(0, 0),
-		history: newHistory(), afterInput: func(*World) {}}
+		rejections: map[replyKey]rejection{}, history: newHistory(), afterInput: func(*World) {}}
 	w.clientHistory = w.newClientHistory()
 	return w
 }
@@ -145,7 +147,7 @@ func (w *World) advance(d time.Duration) {
 }
 
 // send sends a message. Messages of one link do not overtake each other.
-func (w *World) send(m raft.Message) {
+func (w *World) send(m raft.Message, reason string) {
 	w.applyCountingBug(&m)
 	l := link{m.From, m.To}
 	travel := minLatency + time.Duration(w.travel.Uint64()%uint64(maxLatency-minLatency))
@@ -154,7 +156,7 @@ func (w *World) send(m raft.Message) {
 	}
 	w.arrivals[l] = max(w.at+travel, w.arrivals[l]+tick).Truncate(tick)
 	w.sent++
-	w.net = append(w.net, flight{m, w.sent, w.at, w.arrivals[l]})
+	w.net = append(w.net, flight{m, w.sent, reason, w.at, w.arrivals[l]})
 	w.showSent(&w.net[len(w.net)-1])
 }
 
