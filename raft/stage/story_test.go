@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft"
 	"tabraft/raft/testdata"
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
@@ -275,6 +276,36 @@ func TestScenarioMayHaveAnyLineEnds(t *testing.T) {
 		s := NewStory()
 		if err := s.Open(strings.ReplaceAll(text, "\n", end)); err != nil || len(s.lines) != 3 {
 			t.Errorf("%q: %v, %v", end, s.lines, err)
+		}
+	}
+}
+
+// An entry of a term shows that the term had a leader, so a quorum has voted in it or has left it. Otherwise a student
+// could elect a second leader for that term, and correct Raft would seem to violate safety.
+func TestStoredLogsHaveTheirElections(t *testing.T) {
+	scenarios := map[string]string{}
+	for _, l := range readLessons() {
+		scenarios[l.title] = l.start
+	}
+	for _, name := range scenarioNames(t) {
+		s := NewStory()
+		must.Succeed(t, s.OpenNamed(name))
+		scenarios[name] = s.Text()
+	}
+	for name, text := range scenarios {
+		last := strings.LastIndex(text, "\nstored ")
+		if last < 0 {
+			continue
+		}
+		line, _, _ := strings.Cut(text[last+1:], "\n")
+		s := openScenario(t, text[:last+1]+line)
+		for entry := range s.entries {
+			bound := s.countHosts(func(h *host) bool {
+				return h.seen.Term > entry.term || h.seen.Term == entry.term && h.seen.Vote != raft.None
+			})
+			if entry.term > 1 && 2*bound <= len(s.hosts) { // term 1 is that of the first configuration
+				t.Errorf("%s: term %d has entry %d, but can get another leader", name, entry.term, entry.index)
+			}
 		}
 	}
 }
