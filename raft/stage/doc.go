@@ -7,7 +7,7 @@
 // world stops and explains why.
 //
 // Read world.go (time and network), host.go (one server), script.go (commands) and check.go (safety) first. story.go
-// adds rewinding, lesson.go the lessons, and events.go and reply.go the JSON for the page.
+// adds rewinding, lesson.go and attempt.go the lessons, and events.go and reply.go the JSON for the page.
 //
 // # The commands
 //

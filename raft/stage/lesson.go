@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 )
 
 // lesson.go: each file in lessons/ is a lesson, ordered by name. The leading digits are the lesson's permanent id,
@@ -39,9 +38,7 @@ import (
 // Texts name the servers by the numbers that commands use, starting at S1. The page displays the names starting at S0,
 // as the lab does.
 //
-// A goal is reached when all earlier goals are reached and all its conditions hold at once. It stays reached if the
-// student rewinds. Starting over resets all goals, unless the next goal is an "again" item. In the "steps" item, "back"
-// starts over.
+// attempt.go says when a goal is reached. In the "steps" item, "back" starts over.
 
 // lesson is a parsed lesson file.
 type lesson struct {
@@ -223,83 +220,4 @@ func parseGoal(text string) (goal, error) {
 
 func (g *goal) holds(w *World) bool {
 	return !slices.ContainsFunc(g.when, func(holds condition) bool { return !holds(w) })
-}
-
-// attempt is the student's progress in the current lesson.
-type attempt struct {
-	lesson  *lesson       // nil if there is none
-	begin   time.Duration // the time at the end of the start commands
-	servers int           // the number of servers at that time
-	done    []bool        // whether each goal is reached
-	started bool          // the lesson's "still" condition has held, so time may pass
-	caption string        // the caption of the last goal reached during the current request
-}
-
-// Begin opens the lesson with this id. The first lesson is 1, and 0 closes the current lesson.
-func (s *Story) Begin(number int) error {
-	if number == 0 {
-		s.attempt = attempt{}
-		return s.Open("")
-	}
-	lessons := readLessons()
-	i := slices.IndexFunc(lessons, func(l lesson) bool { return l.number == number })
-	if i < 0 {
-		return usagef("there is no lesson %d", number)
-	}
-	l := &lessons[i]
-	s.attempt = attempt{lesson: l, done: make([]bool, len(l.goals))}
-	err := s.Open(l.start)
-	s.attempt.begin, s.attempt.servers = s.at, len(s.hosts)
-	return err
-}
-
-// startOver resets the goals, unless the next goal asks the student to start over.
-func (a *attempt) startOver() {
-	done := make([]bool, len(a.done)) // a new slice, because Story.Do may restore the old one
-	if next := slices.Index(a.done, false); next > 0 && a.lesson.goals[next].again {
-		copy(done, a.done)
-	}
-	a.done = done
-}
-
-// waitReason says which action the lesson is waiting for before time may pass, or returns "".
-func (a *attempt) waitReason() string {
-	if a.lesson == nil || a.lesson.waitUntil == nil || a.started {
-		return ""
-	}
-	return a.lesson.waitUntil.text
-}
-
-// stuck explains why the next goal is currently unreachable, or returns "".
-func (a *attempt) stuck(w *World) string {
-	next := slices.Index(a.done, false)
-	if next < 0 {
-		return ""
-	}
-	for _, s := range a.lesson.goals[next].stuck {
-		if s.holds(w) {
-			return w.expand(s.text)
-		}
-	}
-	return ""
-}
-
-// evaluate checks the lesson's conditions after an input, and marks the goals that are reached.
-func (a *attempt) evaluate(w *World) {
-	if a.waitReason() != "" {
-		a.started = a.lesson.waitUntil.holds(w)
-	}
-	for i, done := range a.done {
-		g := &a.lesson.goals[i]
-		if done {
-			continue
-		}
-		if !g.holds(w) {
-			return
-		}
-		a.done[i] = true
-		if g.pause != "" {
-			a.caption = w.expand(g.pause)
-		}
-	}
 }

@@ -269,6 +269,49 @@ func TestStartOver(t *testing.T) {
 	}
 }
 
+// A student who rewinds and acts differently loses the goals of the abandoned branch, and sees none of its captions.
+func TestGoalsFollowTheHistory(t *testing.T) {
+	s := try(t, 3, []string{"play 10ms", "propose 1 x=1", "play 80ms", "crash 1"})
+	for _, c := range []struct {
+		after time.Duration
+		want  []bool
+	}{
+		{80 * time.Millisecond, []bool{true, false, false, false}},
+		{5 * time.Millisecond, []bool{false, false, false, false}},
+	} {
+		reply := s.Call("run", float64(s.attempt.begin+c.after)/1e6, "crash 2")
+		if !slices.Equal(s.attempt.done, c.want) || !strings.Contains(reply, `"caption":""`) {
+			t.Errorf("at %v the goals are %v, and the caption is %q", c.after, s.attempt.done, s.attempt.caption)
+		}
+	}
+}
+
+func TestFinishedLessonStaysFinishedAfterARewind(t *testing.T) {
+	s := try(t, 10, readLessons()[9].steps)
+	if _, err := s.Do(s.attempt.begin+time.Millisecond, "heal"); err != nil || s.attempt.nextGoal() >= 0 {
+		t.Errorf("the goals are %v (%v)", s.attempt.done, err)
+	}
+}
+
+// "Start over" restores the lesson's start, also if a link has replaced it by a longer or a shorter history.
+func TestStartOverRestoresTheStart(t *testing.T) {
+	for _, l := range readLessons() {
+		start := try(t, l.number, nil)
+		for _, link := range []string{"", "new 1 2 3 4 5\nplay 2s", "new 1"} {
+			s := try(t, l.number, nil)
+			if _, err := s.Do(s.at-tick, "crash 2"); err != errBeforeLesson {
+				t.Errorf("lesson %d: acting in its start commands gives %v", l.number, err)
+			}
+			if link != "" {
+				must.Succeed(t, s.Open(link))
+			}
+			if s.take("back", s.attempt.begin); !slices.Equal(s.events, start.events) {
+				t.Errorf("lesson %d starts over with\n%s", l.number, s.Text())
+			}
+		}
+	}
+}
+
 // With each injected bug, the simulation stops, explains why in one sentence, and identifies the events that prove it.
 func TestBrokenRuleIsExplained(t *testing.T) {
 	for _, broken := range []struct {

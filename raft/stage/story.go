@@ -97,17 +97,26 @@ func isComment(text string) bool { return strings.HasPrefix(text, "#") }
 
 func playText(d time.Duration) string { return "play " + d.String() }
 
-// Do runs a command at a scenario time. Any events after that time are kept as a branch.
+// Do runs a command at a scenario time. Any events after that time are kept as a branch. In a lesson, a command at the
+// time of its beginning starts over.
 func (s *Story) Do(at time.Duration, text string) (string, error) {
-	if at >= s.at {
+	startsOver := s.startsOver(at)
+	switch {
+	case at >= s.at && !startsOver:
 		return s.do(text)
+	case at < s.attempt.begin:
+		return "", errBeforeLesson
 	}
 	whole := *s
 	s.saveBranch(at)
-	if at <= s.attempt.begin {
-		s.attempt.startOver()
+	if startsOver {
+		if s.attempt.nextGoal() < 0 {
+			s.attempt.done = make([]bool, len(s.attempt.done))
+		}
+		s.replay(s.attempt.setup) // a link may have brought other start commands
+	} else {
+		s.replay(s.upTo(at))
 	}
-	s.replay(s.upTo(at))
 	from := s.at
 	out, err := s.do(text)
 	if err != nil && s.at == from {
@@ -191,10 +200,12 @@ func (s *Story) upTo(at time.Duration) []line {
 // replay rebuilds the world from commands.
 func (s *Story) replay(lines []line) {
 	s.World, s.lines = New(), nil
-	s.afterInput, s.attempt.started = s.attempt.evaluate, false
+	s.afterInput = s.attempt.evaluate
+	s.attempt.forgetHistory()
 	for _, l := range lines {
 		s.do(l.text) // any error was reported when the command first ran
 	}
+	s.attempt.caption = "" // it has been shown before
 }
 
 // Text returns the commands, one per line.

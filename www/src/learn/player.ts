@@ -106,9 +106,9 @@ export class Player {
   /** Starts over from the time at which the scenario was opened. The current history is kept as a branch. */
   async back(): Promise<void> {
     this.stage.pause();
-    this.stage.seek(this.stage.begin);
-    await this.run("play 0s");
+    await this.stage.startOver().catch((error: Error) => (this.trouble = error.message));
     this.stage.play();
+    this.redraw();
   }
 
   /**

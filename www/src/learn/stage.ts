@@ -342,6 +342,12 @@ export class Stage {
     });
   }
 
+  /** Returns to the time `begin`. The current history is kept as a branch. */
+  startOver(): Promise<unknown> {
+    this.seek(this.begin);
+    return this.#enqueue(() => this.#act("run", this.begin, "play 0s"));
+  }
+
   /** Switches to an abandoned branch. The current history becomes a branch in turn. */
   goBackTo(branch: number): Promise<void> {
     return this.#enqueue(async () => {
