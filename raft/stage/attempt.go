@@ -21,6 +21,7 @@ type attempt struct {
 	done    []bool        // whether each goal is reached
 	started bool          // the lesson's "still" condition has held, so time may pass
 	caption string        // the caption of the last goal reached during the current request
+	detour  detour        // zero unless the lesson's own actions would miss the next goal
 }
 
 // errBeforeLesson refuses an action in the middle of the start commands. They are not a run of Raft, and the lesson's
@@ -75,20 +76,6 @@ func (a *attempt) waitReason() string {
 		return ""
 	}
 	return a.lesson.waitUntil.text
-}
-
-// stuck explains why the next goal is currently unreachable, or returns "".
-func (a *attempt) stuck(w *World) string {
-	next := a.nextGoal()
-	if next < 0 {
-		return ""
-	}
-	for _, s := range a.lesson.goals[next].stuck {
-		if s.holds(w) {
-			return w.expand(s.text)
-		}
-	}
-	return ""
 }
 
 // evaluate checks the lesson's conditions after an input, and marks the goals that are reached.

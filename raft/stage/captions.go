@@ -1,7 +1,6 @@
 package stage
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
 
@@ -26,10 +25,11 @@ var placeholders = map[string]func(*World) string{
 		last := w.commits[len(w.commits)-1].Entry
 		return enumerate(w.names(func(h *host) bool { return w.diskHasEntry(&h.disk, last) }))
 	},
-	"{value}":     func(w *World) string { return w.valueAt(w.committed()) },
-	"{refusal}":   func(w *World) string { return w.lastRefusal },
-	"{discarded}": func(w *World) string { return w.lastDiscard },
-	"{quorum}":    (*World).quorumAdvice,
+	"{value}":   func(w *World) string { return w.valueAt(w.committed()) },
+	"{refusal}": func(w *World) string { return w.lastRefusal },
+	"{discarded}": func(w *World) string {
+		return serverName(w.lastDiscard.server) + " has discarded " + w.lastDiscard.command
+	},
 }
 
 // expand fills in the placeholders of a text.
@@ -60,37 +60,4 @@ func enumerate(names []string) string {
 		return strings.Join(names[:last], ", ") + " and " + names[last]
 	}
 	return strings.Join(names, "")
-}
-
-// quorumAdvice says how many servers are missing for a quorum, and how to bring them back. It returns "" if there is a
-// quorum.
-func (w *World) quorumAdvice() string {
-	// A server counts as cut off if it has no link to the server with the most working links.
-	var hub raft.ID
-	most := -1
-	for _, h := range w.hosts {
-		if n := w.countHosts(func(o *host) bool { return !w.cutLinks[link{h.id, o.id}] }); n > most {
-			hub, most = h.id, n
-		}
-	}
-	count := func(up, cut bool) int {
-		return w.countHosts(func(h *host) bool { return (h.core != nil) == up && w.cutLinks[link{hub, h.id}] == cut })
-	}
-	quorum := len(w.hosts)/2 + 1
-	missing := quorum - count(true, false)
-	if missing <= 0 {
-		return ""
-	}
-	servers := "1 server"
-	if missing > 1 {
-		servers = fmt.Sprintf("%d servers", missing)
-	}
-	advice := "Bring back " + servers + ", running and connected."
-	switch {
-	case count(false, false) >= missing:
-		advice = "Restart " + servers + "."
-	case count(true, true) >= missing:
-		advice = "Reconnect " + servers + "."
-	}
-	return fmt.Sprintf("No quorum: elections and commits need %d of the %d servers. %s", quorum, len(w.hosts), advice)
 }

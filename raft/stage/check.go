@@ -83,6 +83,12 @@ type serverEvent struct {
 	eventRef
 }
 
+// discard is the first command that a server deleted when it truncated its log.
+type discard struct {
+	server  raft.ID
+	command string
+}
+
 // history records the cluster's past, for checks that span servers and time.
 type history struct {
 	leaders   map[uint64]serverEvent  // by term
@@ -91,11 +97,12 @@ type history struct {
 	prevTerms map[entryID]uint64      // the term of each entry's predecessor
 	commits   []committedEntry        // every committed entry
 	// These fields serve the goal conditions of lessons.
-	written      bool                // a write has been confirmed to a client
-	lastDiscard  string              // describes the last command that was deleted from a log
-	lastRefusal  string              // describes the last vote that was refused
-	received     map[voteKey]raft.ID // the votes that have reached their candidate
-	refusedVotes map[refusedVote]bool
+	written       bool // a write has been confirmed to a client
+	leaderCrashes int  // how often the leader of the newest term was stopped
+	lastDiscard   discard
+	lastRefusal   string              // describes the last vote that was refused
+	received      map[voteKey]raft.ID // the votes that have reached their candidate
+	refusedVotes  map[refusedVote]bool
 }
 
 func newHistory() history {
@@ -163,7 +170,8 @@ func (w *World) checkLog(h *host, was *checkedState) {
 	log, old := &h.seen.log, &was.log
 	for i := log.lastCommonIndex(old) + 1; i <= old.last(); i++ {
 		if e := old.at(i); e.Kind == raft.EntryCommand {
-			w.lastDiscard = fmt.Sprintf("S%d has discarded %s", h.id, e.Data)
+			w.lastDiscard = discard{h.id, string(e.Data)}
+			break
 		}
 	}
 	if was.Role == raft.Leader && h.seen.Role == raft.Leader && was.Term == h.seen.Term &&

@@ -176,8 +176,9 @@ type clientHistory struct {
 	overlaps bool // a client read a value while another client was replacing it
 }
 
-func (w *World) newClientHistory() clientHistory {
-	return clientHistory{ops: linear.NewRecorder(func() time.Duration { return w.at }),
+func newClientHistory() clientHistory {
+	// The check needs only the order of requests and replies, which the recorder keeps without a clock.
+	return clientHistory{ops: linear.NewRecorder(func() time.Duration { return 0 }),
 		author: map[entryID]int{}, last: map[int]int{}}
 }
 

@@ -217,6 +217,9 @@ func (w *World) stop(a args) {
 		h := w.running(id)
 		w.beginInput(0)
 		w.printf("%d: crashed, %d saves lost", id, len(h.writing))
+		if h == w.newestLeader() {
+			w.leaderCrashes++
+		}
 		w.crash(h)
 	}
 }

@@ -29,10 +29,12 @@ var conditions = map[string]func(what string) condition{
 			return newest > 0 && w.host(w.leaders[newest].ID).core == nil
 		}
 	},
-	// led: some server is the leader.
-	"led": func(string) condition {
-		return func(w *World) bool { return w.currentLeader() != nil }
+	// leader crashes 2: a server was stopped at least twice while it was the most recent leader.
+	"leader crashes": func(n string) condition {
+		return func(w *World) bool { return w.leaderCrashes >= int(number(n)) }
 	},
+	// led: the most recent leader still leads.
+	"led": func(string) condition { return func(w *World) bool { return w.newestLeader() != nil } },
 	// two leaders: two servers lead at the same time.
 	"two leaders": func(string) condition {
 		return func(w *World) bool { return w.countHosts((*host).leads) >= 2 }
@@ -53,11 +55,18 @@ var conditions = map[string]func(what string) condition{
 			return h != nil && h.seen.LastIndex == h.seen.CommitIndex && h.lastIsCommand()
 		}
 	},
-	// rival writes: each of two leaders has a command at the end of its log.
-	"rival writes": func(string) condition {
+	// stranded write: an older leader's log ends with a command that the newest leader lacks.
+	"stranded write": func(string) condition {
 		return func(w *World) bool {
-			return w.countHosts(func(h *host) bool { return h.leads() && h.lastIsCommand() }) >= 2
+			newest := w.newestLeader()
+			return newest != nil && w.countHosts(func(h *host) bool {
+				return h.leads() && h.lastIsCommand() && !w.diskHasEntry(&newest.disk, h.lastEntry())
+			}) > 0
 		}
+	},
+	// new write: the newest leader's log ends with a command.
+	"new write": func(string) condition {
+		return func(w *World) bool { h := w.newestLeader(); return h != nil && h.lastIsCommand() }
 	},
 	// written: a write has been confirmed to a client.
 	"written": func(string) condition { return func(w *World) bool { return w.written } },
@@ -110,28 +119,49 @@ var conditions = map[string]func(what string) condition{
 			return false
 		}
 	},
+	// campaigning 3: a vote request from server 3, or a reply to one, is in flight.
+	"campaigning": func(id string) condition {
+		return func(w *World) bool {
+			return slices.ContainsFunc(w.net, func(f flight) bool {
+				return f.Type == raft.RequestVote && f.From == number(id) ||
+					f.Type == raft.RequestVoteReply && f.To == number(id)
+			})
+		}
+	},
+	// away 2: at least two servers are down or cut off.
+	"away": func(n string) condition {
+		return func(w *World) bool { return len(w.hosts)-w.countHosts(w.isPresent) >= int(number(n)) }
+	},
+	// following 3: server 3 is up and connected, and does not lead.
+	"following": func(id string) condition {
+		return func(w *World) bool { h := w.host(number(id)); return w.isPresent(h) && !h.leads() }
+	},
 	// few: the servers that are up and connected are not a quorum.
 	"few": func(string) condition { return (*World).lacksQuorum },
-	// waits: a leader has a command that it cannot commit, because it cannot reach a majority.
+	// waits: a leader has a command that no quorum has stored, and it cannot reach one.
 	"waits": func(string) condition {
 		return func(w *World) bool {
 			return w.lacksQuorum() && w.countHosts(func(h *host) bool {
-				return h.leads() && h.seen.LastIndex > h.seen.CommitIndex && h.lastIsCommand()
+				return h.leads() && h.lastIsCommand() && !w.onQuorumOfDisks(h.seen.conf.Voters, h.lastEntry())
 			}) > 0
 		}
 	},
 	// replaced: a command was deleted from a log, because a new leader has a different entry at that index.
-	"replaced": func(string) condition { return func(w *World) bool { return w.lastDiscard != "" } },
+	// replaced t2: the last such command was t2.
+	"replaced": func(command string) condition {
+		return func(w *World) bool {
+			return w.lastDiscard != discard{} && (command == "" || command == w.lastDiscard.command)
+		}
+	},
 	// refuses outdated 2 3: server 2 has refused its vote to server 3, because its own log is more up-to-date.
 	"refuses outdated": func(ids string) condition { return hasRefused(ids, outdatedLog) },
 	// refuses second 3 2: server 3 has refused its vote to server 2, because it has voted for a third server.
 	"refuses second": func(ids string) condition { return hasRefused(ids, votedForAnother) },
-	// unanswered: a read waits at a server whose value is out of date.
-	"unanswered": func(string) condition {
+	// unanswered 1: a read waits at server 1, whose value is out of date.
+	"unanswered": func(id string) condition {
 		return func(w *World) bool {
-			return w.countHosts(func(h *host) bool {
-				return len(h.clients.asked) > 0 && w.valueAt(h.seen.applied) != w.valueAt(w.committed())
-			}) > 0
+			h := w.host(number(id))
+			return h.core != nil && len(h.clients.asked) > 0 && w.valueAt(h.seen.applied) != w.valueAt(w.committed())
 		}
 	},
 	// answered 2: client 2 has the reply to its last request.
@@ -227,9 +257,11 @@ var conditions = map[string]func(what string) condition{
 			return false
 		}
 	},
-	// broken Election Safety: this property has been violated. Without a name, any property counts.
-	"broken": func(rule string) condition {
-		return func(w *World) bool { return w.broken != nil && (rule == "" || w.broken.Rule == rule) }
+	// broken Linearizable or Fresh reads: one of these properties has been violated.
+	"broken": func(names string) condition {
+		return func(w *World) bool {
+			return w.broken != nil && slices.Contains(strings.Split(names, " or "), w.broken.Rule)
+		}
 	},
 }
 
@@ -260,9 +292,22 @@ func (h *host) lastIsCommand() bool {
 	return n > 0 && h.seen.log.entries[n-1].Kind == raft.EntryCommand
 }
 
+// lastEntry returns the last entry of a log that is not empty.
+func (h *host) lastEntry() raft.Entry { return h.seen.log.entries[len(h.seen.log.entries)-1] }
+
+// newestLeader returns the leader of the newest term that had one, or nil if it no longer leads.
+func (w *World) newestLeader() *host {
+	if h := w.currentLeader(); h != nil && h.seen.Term == w.lastLedTerm() {
+		return h
+	}
+	return nil
+}
+
+func (w *World) isPresent(h *host) bool { return h.core != nil && !w.isCutOff(h) }
+
 // lacksQuorum reports whether the servers that are up and connected are fewer than a quorum.
 func (w *World) lacksQuorum() bool {
-	return 2*w.countHosts(func(h *host) bool { return h.core != nil && !w.isCutOff(h) }) <= len(w.hosts)
+	return 2*w.countHosts(w.isPresent) <= len(w.hosts)
 }
 
 func (w *World) countHosts(is func(*host) bool) (n int) {

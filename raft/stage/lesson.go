@@ -30,7 +30,7 @@ import (
 //	next:      for the goal above it: [condition] and the label of the primary button, and below it its commands
 //	pause:     for the goal above it: the page pauses when it is reached, and shows this caption (captions.go)
 //	hint:      for the goal above it; each hint says more than the one before
-//	stuck:     [condition] and a text, for the goal above it: why it is unreachable while the condition holds
+//	stuck:     [condition] and a text, for the goal above it: what the student can learn from this dead end
 //	do:        the label of a button for experiments after the last goal, and below it the commands that it runs
 //	real:      what to try with real tabs
 //	steps:     commands that reach all goals, for the test
@@ -38,7 +38,8 @@ import (
 // Texts name the servers by the numbers that commands use, starting at S1. The page displays the names starting at S0,
 // as the lab does.
 //
-// attempt.go says when a goal is reached. In the "steps" item, "back" starts over.
+// attempt.go says when a goal is reached, and lookahead.go when it is out of reach.
+// In the "steps" item, "back" starts over.
 
 // lesson is a parsed lesson file.
 type lesson struct {
@@ -74,7 +75,7 @@ type goal struct {
 	pause   string // the caption for the moment when the goal is reached, or ""
 	moves   []move // the first whose conditions hold is offered
 	picture string
-	stuck   []goal // conditions under which the goal cannot be reached
+	stuck   []goal // explanations of dead ends, which lookahead.go finds
 }
 
 // action is a button that runs commands.

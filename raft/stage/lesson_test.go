@@ -139,20 +139,19 @@ func TestAnyTwoCandidatesSplitTheVote(t *testing.T) {
 	}
 }
 
-// A student who has stopped too many servers is told how many to bring back, and how.
-func TestQuorumAdvice(t *testing.T) {
+// A student who has stopped too many servers is told why nothing happens, and the button brings enough of them back.
+func TestButtonRegainsAQuorum(t *testing.T) {
 	for steps, want := range map[string]string{
-		"crash 3 4":              "",
-		"crash 3 4 5":            "Restart 1 server.",
-		"crash 2 3 4 5":          "Restart 2 servers.",
-		"crash 3 4, cut 5":       "Restart 1 server.",
-		"cut 3 4 5, crash 3 4":   "Reconnect 1 server.",
-		"cut 3 4 5, crash 3 4 5": "Bring back 1 server, running and connected.",
+		"crash 3 4 5":            "Restart S3",
+		"crash 2 3 4 5":          "Restart S2 and S3",
+		"crash 3 4, cut 5":       "Restart S3",
+		"cut 3 4 5, crash 3 4":   "Reconnect S5",
+		"cut 3 4 5, crash 3 4 5": "Bring back S3",
 	} {
-		s := try(t, 2, strings.Split("propose 1 x=1, play 80ms, "+steps+", propose 1 x=2, play 80ms", ", "))
-		if got := s.attempt.stuck(s.World); !strings.HasSuffix(got, want) || (got == "") != (want == "") ||
-			s.attempt.done[1] != (want == "") {
-			t.Errorf("after %s the advice is %q, want %q; the goals are %v", steps, got, want, s.attempt.done)
+		l := newLearner(t, 2)
+		l.act("propose 1 x=1, play 80ms, " + steps + ", propose 1 x=2, play 80ms")
+		if l.page.Step.Label != want || l.page.Stuck != "No quorum: elections and commits need 3 of the 5 servers." {
+			l.failf("the page says %q and offers %q, want %q", l.page.Stuck, l.page.Step.Label, want)
 		}
 	}
 }
@@ -162,7 +161,7 @@ func TestQuorumAdvice(t *testing.T) {
 func TestLessonsPause(t *testing.T) {
 	want := map[int][]string{
 		1: {"S5 won term 3 with votes from S3, S4 and itself.",
-			"All five follow S4 in term 4. The old leaders came back as followers."},
+			"S4 leads all five in term 4. A restarted leader always comes back as a follower."},
 		2: {"S1 has heard from enough followers, so it commits the write. " +
 			"Their copies stay dashed until it tells them.",
 			"Only S1, S2 and S3 have stored this write. Three of five are a quorum, so it is committed. " +
@@ -190,7 +189,7 @@ func TestLessonsPause(t *testing.T) {
 			"The new configuration is committed: the cluster has five voters."},
 		130: {"S1 has replaced its applied entries with a snapshot. " +
 			"The other servers decide for themselves when to do so.",
-			"S1 no longer has the entries that S3 lacks, so it sent InstallSnapshot. S3 now has x=3.",
+			"S1 no longer has the entries that S3 lacks, so it sent InstallSnapshot. S3 now has its snapshot.",
 			"S3 gets new entries by AppendEntries again. They follow its snapshot."},
 	}
 	for _, l := range readLessons() {
@@ -246,9 +245,10 @@ func TestLeaderStoppedBeforeWrite(t *testing.T) {
 
 // A student who restarts the follower before the snapshot is told to start over.
 func TestFollowerRestartedBeforeSnapshot(t *testing.T) {
-	s := try(t, 130, []string{"restart 3", "play 200ms", "compact leader", "play 200ms"})
-	if advice := s.attempt.stuck(s.World); s.attempt.done[0] || !strings.Contains(advice, "Start over") {
-		t.Errorf("the goals are %v, and the advice is %q", s.attempt.done, advice)
+	l := newLearner(t, 130)
+	l.act("restart 3, play 200ms, compact leader, play 200ms")
+	if l.page.Done[0] || !strings.Contains(l.page.Stuck, "take the snapshot first") {
+		t.Errorf("the goals are %v, and the advice is %q", l.page.Done, l.page.Stuck)
 	}
 }
 

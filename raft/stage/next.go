@@ -14,6 +14,8 @@ import (
 // startOver is the command with which a lesson's button or steps return to its start.
 const startOver = "back"
 
+var startOverAction = action{"Start over", startOver}
+
 // move is an action that leads toward a goal while its conditions hold.
 type move struct {
 	goal
@@ -22,13 +24,16 @@ type move struct {
 
 // nextAction returns the lesson's primary button, or the zero action if only time has to pass.
 func (a *attempt) nextAction(w *World) action {
-	next := slices.Index(a.done, false)
+	next := a.nextGoal()
 	if next < 0 {
 		return action{}
 	}
+	if a.detour.reason != "" {
+		return a.detour.action
+	}
 	goals := a.lesson.goals
-	if w.broken != nil || a.stuck(w) != "" || goals[next].again && goals[next-1].holds(w) {
-		return action{"Start over", startOver}
+	if w.broken != nil || goals[next].again && goals[next-1].holds(w) {
+		return startOverAction
 	}
 	for _, m := range goals[next].moves {
 		if !m.holds(w) {

@@ -14,6 +14,7 @@ func (s *Story) Call(verb string, ms float64, text string) string {
 	var out string
 	var err error
 	s.attempt.caption = ""
+	situation := s.situation()
 	switch verb {
 	case "play":
 		err = s.playUntilCaption(text)
@@ -30,6 +31,9 @@ func (s *Story) Call(verb string, ms float64, text string) string {
 		err = s.OpenNamed(text)
 	case "open":
 		err = s.Open(text)
+	}
+	if verb != "play" || s.situation() != situation {
+		s.lookAhead()
 	}
 	if s.World != before { // after a replay, send only the events that differ
 		known = 0
@@ -60,7 +64,7 @@ func (s *Story) reply(from int, out string, err error, verb string) string {
 	}
 	o.raw("done", list(done))
 	o.text("stands", s.attempt.waitReason())
-	o.text("stuck", s.attempt.stuck(s.World))
+	o.text("stuck", s.attempt.detour.reason)
 	if s.attempt.lesson != nil && len(s.hosts) >= s.attempt.servers { // a link may combine a lesson with any scenario
 		o.raw("step", s.attempt.stepJSON(s.World))
 	}
@@ -140,17 +144,30 @@ func (s *Story) servers() string {
 	return list(all)
 }
 
-// properties lists the properties of Figure 3, plus those about clients when they apply, and whether each holds.
+// isRelevant reports whether a rule is one of Figure 3, or one about clients that applies to this scenario.
+func (s *Story) isRelevant(rule int) bool {
+	hasNumberedClients := len(s.last) > 0
+	switch rule {
+	case ruleReads:
+		return s.bugs[readAtOnce] && !hasNumberedClients
+	case ruleLinear:
+		return hasNumberedClients
+	}
+	return rule != ruleCore
+}
+
+// properties lists the rules that are relevant or violated, and whether each holds.
 func (s *Story) properties() string {
 	var all []string
-	for i, r := range rules[:ruleCore] {
-		if i == ruleReads && (!s.bugs[readAtOnce] || len(s.last) > 0) || i == ruleLinear && len(s.last) == 0 {
+	for i, r := range rules {
+		holds := s.broken == nil || s.broken.Rule != r.name
+		if holds && !s.isRelevant(i) {
 			continue
 		}
 		o := object{'{'}
 		o.text("name", r.name)
 		o.text("text", r.text)
-		o.bool("holds", s.broken == nil || s.broken.Rule != r.name)
+		o.bool("holds", holds)
 		all = append(all, o.end())
 	}
 	return list(all)

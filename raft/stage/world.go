@@ -68,10 +68,9 @@ type link struct{ from, to raft.ID }
 
 // New returns an empty world.
 func New() *World {
-	w := &World{cutLinks: map[link]bool{}, arrivals: map[link]time.Duration{}, travel: rand.NewPCG(0, 0),
-		rejections: map[replyKey]rejection{}, history: newHistory(), afterInput: func(*World) {}}
-	w.clientHistory = w.newClientHistory()
-	return w
+	return &World{cutLinks: map[link]bool{}, arrivals: map[link]time.Duration{}, travel: rand.NewPCG(0, 0),
+		rejections: map[replyKey]rejection{}, history: newHistory(), clientHistory: newClientHistory(),
+		afterInput: func(*World) {}}
 }
 
 // addHost adds a stopped server with the given disk content.
