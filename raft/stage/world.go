@@ -59,7 +59,7 @@ type World struct {
 type flight struct {
 	raft.Message
 	number    int
-	reason    string        // why the message, which is a reply, rejects its request; "" if it does not, or if that is unknown
+	reason    string        // why a reply rejects its request, if it does
 	sent, due time.Duration // by the scenario's clock
 }
 

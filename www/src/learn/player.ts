@@ -4,7 +4,7 @@
 
 import { linkFields } from "../ui/link";
 import { rememberedInTab, rememberInTab } from "../client/web-storage";
-import { momentOf, placeAt, type Moment, type Timeline } from "../pictures/timeline";
+import { momentOf, placeAt, type Moment, type Timeline, type TimelineEvent } from "../pictures/timeline";
 import type { Opened, Playhead, Snapshot, Stage } from "./stage";
 
 export interface Scene {
@@ -76,9 +76,10 @@ export class Player {
     const saved = JSON.parse(rememberedInTab()[sessionKey] ?? "null") as SavedSession | null;
     const left = saved?.hash === hash ? saved : undefined;
     const session = (lesson: number) => left?.link ?? (linkFields(hash).has("s") ? undefined : kept?.(lesson));
-    const opened = await this.stage.open(hash, session, left?.snapshot).catch((error: Error) => {
-      this.trouble = error.message;
-      return this.stage.open("");
+    const opened = await this.stage.open(hash, session, left?.snapshot).catch(async (error: Error) => {
+      const first = await this.stage.open("");
+      this.trouble = error.message; // set only now, because opening ends the display of an error
+      return first;
     });
     if (left?.playing ?? (!/[#&]at=/.test(hash) || this.trouble)) this.stage.play();
     this.saveWhileHidden();
@@ -118,13 +119,21 @@ export class Player {
   async run(commands: string): Promise<void> {
     const resume = this.stage.playing || this.stage.caption !== "";
     this.stage.pause();
+    const before = this.#violation;
     try {
       await this.stage.run(commands);
     } catch (error) {
-      this.trouble = (error as Error).message;
+      const hasCausedViolation = this.#violation !== undefined && this.#violation !== before;
+      if (!hasCausedViolation) this.trouble = (error as Error).message; // a violation has its own box
     }
     if (resume && this.stage.caption === "") this.stage.play();
     this.redraw();
+  }
+
+  /** The violation at which the history has ended, if any. */
+  get #violation(): TimelineEvent | undefined {
+    const last = this.stage.timeline.events.at(-1);
+    return last?.kind === "broken" ? last : undefined;
   }
 
   /** Does what the lesson's primary button says. */

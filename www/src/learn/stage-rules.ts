@@ -1,13 +1,15 @@
 // <stage-rules> shows whether Raft's safety properties hold. Its checkboxes inject bugs, to show why each rule is
 // needed.
 
-import { h, popover, say, set } from "../ui/dom";
+import { drawOnce, h, popover, say, set } from "../ui/dom";
 import type { Player } from "./player";
+import type { Bug, Property } from "./stage";
 
 export class StageRules extends HTMLElement {
   #summary = h("span");
   #properties = h("ul");
   #bugs = h("div", { class: "flaws" });
+  #boxes = new Map<string, HTMLInputElement>();
 
   start(player: Player): void {
     const { stage } = player;
@@ -18,30 +20,31 @@ export class StageRules extends HTMLElement {
         h("fieldset", {}, h("legend", {}, "Remove a rule to see why Raft needs it"), this.#bugs),
       ),
     );
-    let drawn = "";
-    const boxes = new Map<string, HTMLInputElement>();
-    player.watch(() => {
-      const now = JSON.stringify([stage.lights, stage.flaws]);
-      if (now === drawn) return;
-      drawn = now;
-      const broken = stage.lights.some((light) => !light.holds);
-      set(this, "data-broken", broken);
-      say(this.#summary, broken ? "✕ Safety violated" : "✓ Safety holds");
-      this.#properties.replaceChildren(
-        ...stage.lights.map((light) =>
-          h("li", { "data-holds": light.holds }, h("strong", {}, light.name), ` ${light.text}`),
-        ),
-      );
+    player.watch(({ moment }) => {
+      this.#drawProperties(stage.lights);
       for (const bug of stage.flaws) {
-        let box = boxes.get(bug.name);
-        if (!box) {
-          box = h("input", { type: "checkbox" });
-          box.addEventListener("change", () => void stage.run(`bug ${bug.name} ${box!.checked ? "on" : "off"}`));
-          boxes.set(bug.name, box);
-          this.#bugs.append(h("label", {}, box, bug.label));
-        }
-        box.checked = bug.on;
+        const box = this.#boxes.get(bug.name) ?? this.#addBox(bug, player);
+        box.checked = bug.on; // this also undoes a change that the simulator has refused
+        box.disabled = moment.broken !== null;
+        set(box.parentElement!, "title", box.disabled && "Start over first");
       }
     });
+  }
+
+  #drawProperties(properties: readonly Property[]): void {
+    const broken = properties.some(({ holds }) => !holds);
+    set(this, "data-broken", broken);
+    say(this.#summary, broken ? "✕ Safety violated" : "✓ Safety holds");
+    drawOnce(this.#properties, properties, () =>
+      properties.map(({ name, text, holds }) => h("li", { "data-holds": holds }, h("strong", {}, name), ` ${text}`)),
+    );
+  }
+
+  #addBox({ name, label }: Bug, player: Player): HTMLInputElement {
+    const box = h("input", { type: "checkbox" });
+    box.addEventListener("change", () => void player.run(`bug ${name} ${box.checked ? "on" : "off"}`));
+    this.#boxes.set(name, box);
+    this.#bugs.append(h("label", {}, box, label));
+    return box;
   }
 }

@@ -44,6 +44,8 @@ export class StageScene extends HTMLElement {
   #caption: { text: string; place: number } | undefined;
   /** While this timer runs, an error is shown. */
   #errorTimer = 0;
+  /** The number of events when the error was shown. If one of them is replaced, the error no longer applies. */
+  #errorPlace = 0;
 
   /** Draws five placeholder servers for the first lesson while the simulator loads. */
   expect(): void {
@@ -64,6 +66,9 @@ export class StageScene extends HTMLElement {
       if (!(target as Element).closest("stage-scene .menu, cluster-ring, cluster-logs button")) this.#close();
     });
     player.stage.listen(() => player.stage.opened ?? this.#close(false)); // another lesson is opening
+    player.stage.listen(({ from }) => {
+      if (this.#errorTimer > 0 && from < this.#errorPlace) this.#endError();
+    });
     this.#ring.addEventListener("click", (event) => {
       if ((event.target as Element).closest("[role=button]") === null) this.#close();
     });
@@ -124,11 +129,8 @@ export class StageScene extends HTMLElement {
       say(this.#message, this.#player.trouble);
       this.#player.trouble = "";
       clearTimeout(this.#errorTimer);
-      this.#errorTimer = window.setTimeout(() => {
-        this.#errorTimer = 0;
-        this.#lastPlace = -1;
-        this.#player.redraw();
-      }, errorDuration);
+      this.#errorTimer = window.setTimeout(() => this.#endError(), errorDuration);
+      this.#errorPlace = timeline.events.length;
     }
     const first = place > this.#lastPlace ? Math.max(this.#lastPlace, place - 40) : place - 1;
     const { stage } = this.#player,
@@ -159,6 +161,13 @@ export class StageScene extends HTMLElement {
     // A lesson's primary button names the next action.
     const invitation = stage.lessonNumber > 0 ? "" : adaptToTouch("Click a server, or a message in flight.");
     say(this.#message, words === "" ? stands || invitation : `${words}. ${stands}`.trim());
+  }
+
+  #endError(): void {
+    clearTimeout(this.#errorTimer);
+    this.#errorTimer = 0;
+    this.#lastPlace = -1;
+    this.#player.redraw();
   }
 
   /** Opens the menu of a server or a message. The simulator pauses until the menu is closed. */

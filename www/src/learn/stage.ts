@@ -219,7 +219,7 @@ export class Stage {
   speed = defaultSpeed;
   /** Says which action the lesson is waiting for before time can pass. Empty if it is not waiting. */
   stands = "";
-  /** Explains why the lesson's next goal is unreachable. Empty if it is reachable. */
+  /** Explains why the lesson's own steps would miss its next goal. Empty if they reach it. */
   stuck = "";
   /** Describes the decisive moment at which the lesson has paused. Empty at all other times. */
   caption = "";
