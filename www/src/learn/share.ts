@@ -2,7 +2,7 @@
 
 import { copy } from "../ui/clipboard";
 import { button, dialog, h, showOnce } from "../ui/dom";
-import { qrCode } from "../ui/qr";
+import { qrCapacity, qrCode } from "../ui/qr";
 import { at, shareableLinks } from "../ui/site";
 
 /** Copies the link and shows it, with the HTML that embeds the simulator in another page. */
@@ -18,7 +18,7 @@ export async function share(hash: string): Promise<void> {
   const shown = dialog(
     { class: "share", "aria-labelledby": "share-title" },
     h("h2", { id: "share-title" }, copied ? "Copied" : "Copy this link"),
-    qrCode(link, "The link as a QR code"),
+    ...(link.length <= qrCapacity ? [qrCode(link, "The link as a QR code")] : []),
     field("Link to this moment", link),
     field("Embed it in your own page", `<iframe src="${embedded}" width="900" height="560"></iframe>`),
     button("Done", () => shown.close(), { class: "primary" }),

@@ -6,6 +6,9 @@ import { svg } from "./dom";
 /** The light margin that scanners need around a code, in modules. */
 const margin = 4;
 
+/** The most bytes that a QR code holds. */
+export const qrCapacity = 2953;
+
 /** Returns the dark modules of a text's QR code as an SVG path, and the code's width including the
  * margin. */
 export function qrPath(text: string): { path: string; size: number } {
