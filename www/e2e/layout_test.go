@@ -239,6 +239,12 @@ func wantInside(t *testing.T, tb resizableTab, what string, v view) {
 	for _, h := range hard {
 		t.Errorf("%s: %s", what, h)
 	}
+	look(t, tb, what)
+}
+
+// look saves a screenshot if TABRAFT_LOOK is set.
+func look(t *testing.T, tb resizableTab, what string) {
+	t.Helper()
 	if os.Getenv("TABRAFT_LOOK") != "" {
 		picture, err := tb.screenshot()
 		must.Succeed(t, err)

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -320,4 +321,49 @@ func TestEveryLessonOpensAndPlays(t *testing.T) {
 	}
 	// Chromium ignores a page's navigations after 200 in 10 s, so with more this test would fail on a fast machine.
 	waitTrue(t, tb, "fewer than 200 navigations", time.Second, `navigations < 200 || navigations`)
+}
+
+// A learner leaves the path of a lesson.
+func TestLessonAfterOtherMoves(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startBrowser(t, browserOptions{}).open(startServer(t).url + "learn/#10")
+	waitText(t, tb, ".which", "Lesson 10", stageTimeout)
+	tb.view(390, 664, "light")
+	tb.click(".choices button")
+	t.Run("a dead end is explained in sight, and Start over leaves it", func(t *testing.T) {
+		tb.eval(`stage.run("heal 1")`, nil)
+		waitText(t, tb, ".tasks .primary", "Start over", spreadTimeout)
+		wantWhole(t, tb, ".hint:not(:empty)")
+		tb.click(".tasks .primary")
+		waitText(t, tb, ".tasks .primary", "Read from S0", spreadTimeout)
+	})
+	tb.view(windowWidth, windowHeight, "light")
+	t.Run("a violation locks the rules, and stays in its lesson", func(t *testing.T) {
+		for _, label := range []string{"Read from S0", "Answer reads immediately", "Read from S0 again"} {
+			tb.labPress(".tasks", label)
+		}
+		waitText(t, tb, "stage-scene .broken", "Fresh reads", spreadTimeout)
+		waitTrue(t, tb, "a locked checkbox", spreadTimeout, `document.querySelector(".flaws :checked").disabled`)
+		tb.click(".end .next")
+		waitText(t, tb, ".which", "Lesson 11", spreadTimeout)
+		var said string
+		tb.eval(`new Promise(requestAnimationFrame).then(() => document.querySelector(".said").textContent)`, &said)
+		if strings.Contains(said, "Fresh reads") {
+			t.Errorf("lesson 11 says %q", said)
+		}
+	})
+	t.Run("a link that is too long for a QR code is shared without one", func(t *testing.T) {
+		const incompressible = `crypto.getRandomValues(new BigUint64Array(400)).join("")`
+		tb.eval(`stage.pause(), stage.run("propose leader " + `+incompressible+`)`, nil)
+		tb.labPress(".tools", "Share")
+		waitText(t, tb, "dialog.share", "Link to this moment", spreadTimeout)
+		tb.labPress("dialog.share", "Done")
+	})
+	t.Run("an explanation links to the story that it names", func(t *testing.T) {
+		const steps = "cut 1\nplay 400ms\npropose 1 x=1\npropose leader x=2\nheal\nplay 1s"
+		tb.eval(fmt.Sprintf(`stage.open("6").then(() => stage.run(%q))`, steps), nil)
+		tb.click(".why a")
+		waitText(t, tb, ".which", "prevote", spreadTimeout)
+	})
 }

@@ -31,6 +31,7 @@ export interface LessonContext {
 export class LearnLesson extends HTMLElement {
   #goals: HTMLElement[] = [];
   #choices: HTMLButtonElement[] = [];
+  #verdict = h("span");
   #explanation = h("p", { class: "why", role: "status" });
   #nextLinks = h("div", { class: "end" });
   #hintButton = h("button");
@@ -88,6 +89,8 @@ export class LearnLesson extends HTMLElement {
     );
     this.#goals = lesson.goals.map(() => h("li", {}, h("span")));
     this.#reached = 0;
+    this.#explanation.hidden = true;
+    this.#explanation.replaceChildren();
     this.#hintsShown = 0;
     say(this.#hintText, "");
     this.#hintButton = button(
@@ -160,6 +163,8 @@ export class LearnLesson extends HTMLElement {
     this.#primary.hidden = all;
     set(this.#nextLinks, "data-again", !all);
     this.#hintButton.hidden = this.#hintText.hidden = all;
+    const isNewlyStuck = stuck !== "" && stuck !== this.#stuck.textContent,
+      wasRevealed = !this.#explanation.hidden;
     say(this.#stuck, stuck);
     if (reached !== this.#reached) {
       // Reset the hints, which were for another goal.
@@ -169,15 +174,24 @@ export class LearnLesson extends HTMLElement {
     }
     this.#answer((this.#done && this.#guess !== undefined) || reached >= (this.#lesson?.question.seen ?? Infinity));
     if (reached > 0) this.#setAsking(false);
-    if (reached > this.#reached) {
-      // On a small screen the next goal may be out of view. Wait for the step's animation, during which the logs above
-      // the goals can grow.
-      const ahead = all ? this.#nextLinks : this.#goals[next]!;
-      clearTimeout(this.#scrollTimer);
-      this.#scrollTimer = window.setTimeout(() => ahead.scrollIntoView({ block: "nearest" }), stepTime + 50);
+    if (isNewlyStuck) this.#bringIntoView([this.#stuck]);
+    else if (reached > this.#reached) {
+      const answer = all || !wasRevealed ? [this.#explanation, this.#verdict] : [];
+      this.#bringIntoView([all ? this.#nextLinks : this.#goals[next]!, ...answer]);
     }
     this.#reached = reached;
     return all;
+  }
+
+  /**
+   * Scrolls to each element in turn, so that the last one wins if a small screen cannot show all. It first waits for
+   * the step's animation, during which the logs above the text can grow.
+   */
+  #bringIntoView(elements: HTMLElement[]): void {
+    clearTimeout(this.#scrollTimer);
+    this.#scrollTimer = window.setTimeout(() => {
+      for (const element of elements) element.scrollIntoView({ block: "nearest" });
+    }, stepTime + 50);
   }
 
   /** Names the next action on the primary button. `label` is empty if only time has to pass. */
@@ -236,8 +250,19 @@ export class LearnLesson extends HTMLElement {
     const news = revealed && this.#explanation.hidden;
     this.#explanation.hidden = !revealed;
     const verdict = this.#guess === undefined ? "" : this.#guess === question.right ? "Correct. " : "Not quite. ";
-    if (revealed) say(this.#explanation, verdict + question.why);
+    if (revealed) say(this.#verdict, verdict);
+    if (!news) return;
+    this.#explanation.replaceChildren(this.#verdict, ...withStoryLink(question.why));
     // On a small screen the question has a scrollbar, which can hide the explanation.
-    if (news) this.#explanation.scrollIntoView({ block: "nearest" });
+    this.#explanation.scrollIntoView({ block: "nearest" });
   }
+}
+
+/** Returns a text in which words such as "story prevote" are a link to that scenario. */
+function withStoryLink(text: string): HTMLElement[] {
+  return text.split(/\b(story \w+)/).map((part, i) => {
+    const element = i % 2 === 0 ? h("span") : h("a", { href: `#${part.replace(" ", "=")}` });
+    say(element, part);
+    return element;
+  });
 }

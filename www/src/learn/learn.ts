@@ -34,6 +34,12 @@ function showAddress({ numbers }: Stage, { hash, lesson }: Opened): void {
   if (hash !== location.hash.slice(1)) history.replaceState(null, "", `#${hash}`);
 }
 
+/** Tells the style sheet how much of a phone's window the picture covers, so that text is scrolled to below it. */
+function publishHeight(picture: HTMLElement): void {
+  const publish = () => document.body.style.setProperty("--stage-height", `${picture.offsetHeight}px`);
+  new ResizeObserver(publish).observe(picture);
+}
+
 function runLessons({ stage, player, opened, hash, help }: Page): void {
   const panel = document.querySelector<LearnLesson>("learn-lesson")!;
   let progress = lessonProgress(),
@@ -105,12 +111,13 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
     .append(popover(which, ...links), h("div", { class: "segments", "aria-hidden": "true" }, ...segments));
   document.querySelector(".tools")!.append(
     details,
-    button("Share", () => void stage.link().then(share), { class: "quiet" }),
+    button("Share", () => void stage.link().then(share), { class: "quiet share" }),
   );
   document.querySelector("tabraft-header")!.addEventListener("help", (event) => {
     event.preventDefault();
     help();
   });
+  publishHeight(document.querySelector<HTMLElement>(".stage")!);
   document.querySelector<StageRules>("stage-rules")!.start(player);
   player.watch(({ moment }) => panel.violated(moment.broken !== null));
   stage.listen(() => {

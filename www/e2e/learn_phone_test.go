@@ -1,0 +1,62 @@
+package e2e
+
+import (
+	"fmt"
+	"testing"
+
+	"tabraft/raft/testkit/tier"
+)
+
+// inSight defines two functions. seen reports whether a box of an element is in the window and not covered, and shown
+// returns the first visible element that matches.
+const inSight = `
+	const seen = (element, { left, right, top, bottom } = element.getBoundingClientRect()) =>
+		[top + 2, bottom - 2].every((y) => element.contains(document.elementFromPoint((left + right) / 2, y)));
+	const shown = (selector) => [...document.querySelectorAll(selector)].find((e) => e.checkVisibility());`
+
+// followButton presses the primary button if it and the picture are in sight. It is true at the end of the lesson.
+const followButton = `(() => {` + inSight + `
+	const button = shown(".tasks .step"), picture = shown("stage-scene > :first-child");
+	if (!button) return true;
+	if (!seen(button)) return "the button is not in sight";
+	if (!seen(picture)) return "the picture is not in sight";
+	button.click();
+	return button.textContent;
+})()`
+
+// answerIsInSight is true if the verdict, the two first lines of the explanation, the picture and the next link are in
+// sight once the page has stopped scrolling.
+const answerIsInSight = `new Promise((resolve) => setTimeout(resolve, 400)).then(() => {` + inSight + `
+	const why = shown(".why"), { left, right, top } = why.getBoundingClientRect();
+	const bottom = top + 2 * Number.parseFloat(getComputedStyle(why).lineHeight);
+	if (!/^(Correct|Not quite)\./.test(why.textContent)) return why.textContent;
+	if (!seen(why, { left, right, top, bottom })) return "the explanation is not in sight";
+	if (!seen(shown("stage-scene > :first-child"))) return "the picture is not in sight";
+	return seen(shown(".end .next")) || "the next lesson is not in sight";
+})`
+
+// On a phone, the picture and the primary button are in sight together at each step. After the last goal, the learner
+// sees whether the guess was right.
+func TestLessonsFitPhones(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	url, b := startServer(t).url, startBrowser(t, browserOptions{})
+	for _, size := range [][2]int64{{360, 640}, {390, 664}, {844, 390}} {
+		tb := b.openOnTouchScreen(url + "learn/")
+		tb.view(size[0], size[1], "light")
+		for nth := 1; nth <= 15; nth++ {
+			what := fmt.Sprintf("lesson %d at %d×%d", nth, size[0], size[1])
+			waitText(t, tb, ".which", fmt.Sprintf("Lesson %d of 15", nth), stageTimeout)
+			tb.eval(`stage.speed = 2`, nil)
+			tb.click(".choices button")
+			waitTrue(t, tb, what+" to end", stageTimeout, followButton)
+			waitTrue(t, tb, "the answer of "+what, spreadTimeout, answerIsInSight)
+			look(t, tb, fmt.Sprintf("%d-%02d", size[0], nth))
+			if nth < 15 {
+				tb.click(".end .next")
+			}
+		}
+		tb.eval(`localStorage.clear()`, nil)
+		tb.close()
+	}
+}
