@@ -24,6 +24,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/kv"
 	"tabraft/raft/node"
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
@@ -41,8 +42,21 @@ func TestVisitorsWalk(t *testing.T) {
 	if tier.Enabled("nightly") {
 		walks = "300"
 	}
-	program := exec.Command("node", bundleWalk(t), strconv.FormatUint(tier.Seed(t), 10),
-		cmp.Or(os.Getenv("WALKS"), walks), os.Getenv("SCRIPT"))
+	serveWalks(t, "main.ts", strconv.FormatUint(tier.Seed(t), 10), cmp.Or(os.Getenv("WALKS"), walks), os.Getenv("SCRIPT"))
+}
+
+// TestLessonsInRealTabs takes each lesson with one other move at each step. ONLY selects runs by a part of their names,
+// as a failure prints them.
+func TestLessonsInRealTabs(t *testing.T) {
+	tier.Lab(t)
+	tier.Once(t)
+	t.Parallel()
+	serveWalks(t, "lessons.ts", strconv.FormatUint(tier.Seed(t), 10), os.Getenv("ONLY"))
+}
+
+// serveWalks runs a program of www/src/room/walk, and carries out its requests.
+func serveWalks(t *testing.T, entry string, args ...string) {
+	program := exec.Command("node", append([]string{bundleWalk(t, entry)}, args...)...)
 	program.Stderr = t.Output()
 	in, errIn := program.StdinPipe()
 	out, errOut := program.StdoutPipe()
@@ -67,12 +81,12 @@ func TestVisitorsWalk(t *testing.T) {
 }
 
 // bundleWalk returns the path of the walks' program.
-func bundleWalk(t *testing.T) string {
+func bundleWalk(t *testing.T, entry string) string {
 	if _, err := exec.LookPath("node"); err != nil {
 		tier.Missing(t, "Node")
 	}
 	program := filepath.Join(t.TempDir(), "walk.mjs")
-	output, err := exec.Command("go", "run", "github.com/evanw/esbuild/cmd/esbuild", "../../www/src/room/walk/main.ts",
+	output, err := exec.Command("go", "run", "github.com/evanw/esbuild/cmd/esbuild", "../../www/src/room/walk/"+entry,
 		"--bundle", "--platform=node", "--format=esm", "--outfile="+program).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v: %s", err, output)
@@ -86,6 +100,7 @@ type visitorRequest struct {
 	Seed       uint64
 	Tab, Room  int
 	ID         raft.ID
+	IDs        []raft.ID
 	Ms         int
 	Key, Value string
 	From, To   uint64
@@ -102,7 +117,8 @@ type visitorBrowser struct {
 	tabs   []*visitorTab // nil for a closed tab
 
 	mu         sync.Mutex
-	unanswered []string // the values of the writes that have no answer yet
+	unanswered []string // the values of the reads and writes that have no answer yet
+	failed     []string
 }
 
 type visitorRoom struct {
@@ -132,6 +148,10 @@ func (b *visitorBrowser) do(r visitorRequest) any {
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		return append([]string{}, b.unanswered...)
+	case "failed":
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		return append([]string{}, b.failed...)
 	case "truth":
 		return b.truthOf(b.rooms[r.Room])
 	case "messages":
@@ -157,7 +177,11 @@ func (b *visitorBrowser) doInTab(tab *visitorTab, r visitorRequest) any {
 	case "restart":
 		tab.Restart()
 	case "put":
-		b.put(tab, r.Key, r.Value)
+		b.run(tab, put(r.Key, r.Value), r.Value)
+	case "get":
+		b.run(tab, get(r.Key), r.Value)
+	case "campaign":
+		tab.Campaign(r.IDs...)
 	case "teach":
 		teaching := tab.Teaching()
 		must.Succeed(b.t, json.Unmarshal(r.Change, &teaching))
@@ -225,14 +249,18 @@ func (b *visitorBrowser) replaceRemovedServers() {
 	}
 }
 
-func (b *visitorBrowser) put(tab *visitorTab, key, value string) {
+// run starts a command, which the given value stands for in unanswered and failed.
+func (b *visitorBrowser) run(tab *visitorTab, command kv.Command, value string) {
 	b.mu.Lock()
 	b.unanswered = append(b.unanswered, value)
 	b.mu.Unlock()
-	tab.Do(put(key, value), func(Result, *node.Failure) {
+	tab.Do(command, func(_ Result, failure *node.Failure) {
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		b.unanswered = slices.DeleteFunc(b.unanswered, func(other string) bool { return other == value })
+		if failure != nil {
+			b.failed = append(b.failed, value)
+		}
 	})
 }
 

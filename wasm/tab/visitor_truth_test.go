@@ -32,6 +32,8 @@ type serverTruth struct {
 	Writes        map[uint64]writeTruth `json:"writes"` // by index, including the compacted ones
 	SnapshotIndex uint64                `json:"snapshotIndex"`
 	CommitIndex   uint64                `json:"commitIndex"` // the highest of all incarnations
+	LastIndex     uint64                `json:"lastIndex"`
+	Discarded     int                   `json:"discarded"` // the number of saves that have replaced entries
 	// TaughtAt has the times at which it adopted other teaching settings, such as a partition.
 	TaughtAt []int64 `json:"taughtAt"`
 	// HeardAt has, by term, the time at which it last received an AppendEntries.
@@ -127,6 +129,10 @@ func (r *roomTruth) noteSave(id raft.ID, save *raft.Save) {
 		s.SnapshotIndex = save.Snapshot.Index
 	}
 	if len(save.Entries) > 0 {
+		if save.Snapshot == nil && save.Entries[0].Index <= s.LastIndex {
+			s.Discarded++
+		}
+		s.LastIndex = save.Entries[len(save.Entries)-1].Index
 		maps.DeleteFunc(s.Writes, func(index uint64, _ writeTruth) bool { return index >= save.Entries[0].Index })
 	}
 	for _, e := range save.Entries {

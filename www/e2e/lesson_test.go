@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/chromedp/chromedp/kb"
+
 	"tabraft/raft/testkit/tier"
 )
 
@@ -32,9 +34,15 @@ func TestLessonInRealTabs(t *testing.T) {
 			return (wants ? innerText.includes(wants) : innerText === "") || innerText;
 		})()`, wants))
 	}
-	step(2)
-	press() // isolates the leader, which does not notice
+	// On a busy computer, another tab may have taken over.
+	waitTrue(t, teacher, "this tab to lead", gatherTimeout, `(() => {
+		const button = document.querySelector("tabraft-lesson button.primary");
+		if (button.textContent === "Lead") button.click();
+		return button.textContent.startsWith("Cut off") || button.textContent;
+	})()`)
 	step(3)
+	press() // isolates the leader, which does not notice
+	step(4)
 	waitTrue(t, teacher, "two leaders of different terms", gatherTimeout, `(() => {
 		const terms = tabraft.state().members.filter((m) => m.role === "leader").map((m) => m.term);
 		return terms.length === 2 && terms[0] !== terms[1] || terms;
@@ -44,9 +52,9 @@ func TestLessonInRealTabs(t *testing.T) {
 	}
 	teacher.front()
 	press() // writes through this tab
-	step(4)
-	press() // heals the partition
 	step(5)
+	press() // heals the partition
+	step(6)
 	leader := r.waitCluster(3, tabs...)
 	sign(teacher, "")
 
@@ -77,4 +85,32 @@ func TestLessonInRealTabs(t *testing.T) {
 	watcher.eval("tabraft.teach({slow: 1})", nil)
 	leader.eval("tabraft.restart()", nil)
 	r.waitCluster(3, tabs...)
+}
+
+// In large text, a small projector shows the whole page, the console's answer, and Share.
+func TestLargeTextFitsASmallProjector(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	r := startRoom(t, browserOptions{})
+	tb := r.open(r.server.url + "?hall")
+	r.waitCluster(3, tb, r.openTab(), r.openTab())
+	tb.front()
+	tb.view(1280, 720, "light")
+	const fits = `document.documentElement.scrollHeight <= innerHeight || document.documentElement.scrollHeight`
+	tb.clickText("tabraft-room summary", "More")
+	tb.clickText("tabraft-room button", "Teaching tools")
+	tb.eval(`tabraft.teach({ checkQuorum: false })`, nil) // adds the banner
+	tb.press("/frobnicate" + kb.Enter)
+	waitText(t, tb, answers, "frobnicate", spreadTimeout)
+	waitInSight(t, tb, "tabraft-console input, "+answers+" > :last-child")
+	waitTrue(t, tb, "the room to fit", spreadTimeout, fits)
+	look(t, tb, "room")
+
+	tb.navigate(r.server.url + "learn/#8")
+	waitText(t, tb, ".which", "Lesson 8", stageTimeout)
+	waitTrue(t, tb, "the lesson to fit", spreadTimeout, fits)
+	look(t, tb, "lesson")
+	tb.click(".tools .share")
+	waitText(t, tb, "dialog.share", "Link to this moment", spreadTimeout)
+	look(t, tb, "share")
 }

@@ -1,12 +1,28 @@
 // <tabraft-lesson> guides the user through a lesson on the real cluster. The URL selects the lesson, as in ?lesson=3.
 
-import type { Result, State } from "../../client/api";
+import type { Result, State, Tabraft } from "../../client/api";
 import { button, h, say, set } from "../../ui/dom";
 import { linkFields } from "../../ui/link";
-import { realLessons, LessonProgress } from "../lesson/real";
+import { openAnotherTab } from "../invitation";
+import { LessonProgress, type Controls } from "../lesson/progress";
+import { realLessons } from "../lesson/real";
 import { live } from "../live";
+import { recentCommands } from "../recent-commands";
 import { lessons } from "../../ui/progress";
 import { at } from "../../ui/site";
+
+function controlsOf(api: Tabraft): Controls {
+  return {
+    state: () => api.state(),
+    put: (key, value) => api.put(key, value),
+    get: (key) => api.get(key),
+    teach: (change) => api.teach(change),
+    transfer: (id) => api.transfer(id),
+    campaign: (...ids) => api.campaign(...ids),
+    openTab: openAnotherTab,
+    sleep: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
+  };
+}
 
 export class LessonGuide extends HTMLElement {
   #number = Number.parseInt(linkFields(location.search).get("lesson") ?? "", 10);
@@ -46,9 +62,8 @@ export class LessonGuide extends HTMLElement {
   }
 
   async #follow(state: State): Promise<void> {
-    await this.#progress.follow(state, () => live.api!.entries());
-    const { steps, at: place } = this.#progress,
-      now = steps[place];
+    await this.#progress.follow(state, live.api!, recentCommands.waiting.size > 0);
+    const { step: now, at: place } = this.#progress;
     say(this.#text, now?.text ?? this.#lesson!.seen);
     this.#action.hidden = !now?.act;
     say(this.#action, now?.act?.label ?? "");
@@ -66,16 +81,16 @@ export class LessonGuide extends HTMLElement {
   }
 
   async #run(): Promise<void> {
-    const step = this.#progress.steps[this.#progress.at];
-    const { api, state } = live;
-    if (!step?.act || !api || !state) return;
-    this.#progress.acted = true;
-    const name = step.act.label;
+    const name = this.#progress.step?.act?.label;
+    if (!name || !live.api) return;
     say(this.#answer, "");
     // Show a pending message only if the action does not finish immediately.
-    const waiting = window.setTimeout(() => say(this.#answer, `${name}: no answer yet.`), 300);
+    const waiting = window.setTimeout(() => {
+      say(this.#answer, `${name}: no answer yet.`);
+      live.redraw(); // a step may be waiting for just that
+    }, 300);
     try {
-      const result = (await step.act.run(api, state)) as Result | undefined;
+      const result = (await this.#progress.press(controlsOf(live.api))) as Result | undefined;
       say(
         this.#answer,
         result

@@ -1,25 +1,24 @@
-// The lessons for real tabs: each step's instruction, and the condition that completes it. /learn/ links here with
-// ?lesson=N.
+// The lessons for real tabs. /learn/ links here with ?lesson=N.
 //
-// A step only compares the current state() with the state at its start, so it does not matter which button or tab the
-// user acts in.
+// A page sees only its own server and the reports of the others, and a hidden page misses states. So a text says of a
+// run only what its steps have checked, and otherwise states the rule of Raft. walk/lessons.ts tests that.
 
-import type { Member, State, Tabraft } from "../../client/api";
-import { openAnotherTab } from "../invitation";
-import { defaultTeaching } from "../../ui/labels";
+import type { State, Teaching } from "../../client/api";
+import { defaultTeaching, isAway } from "../../ui/labels";
 import { lessonIds } from "../../ui/progress";
-
-export interface Step {
-  /** The instruction, often with a question. */
-  text: string;
-  /** A button that does the step from this tab. The page shows the result of `run`. */
-  act?: { label: string; run: (api: Tabraft, now: State) => Promise<unknown> };
-  /**
-   * Reports whether the step is done, given the current state and the state at the step's start. `entries` is this
-   * tab's copy of the key-value store. `acted` is true if the step's button was pressed.
-   */
-  done: (now: State, then: State, more: { entries: Record<string, string>; acted: boolean }) => boolean;
-}
+import {
+  isCutOff,
+  isPartitioned,
+  isUnited,
+  newestLeader,
+  presentMembers,
+  presentVoters,
+  reachesQuorum,
+  sideOf,
+  toleratesFailure,
+  workingLeader,
+} from "./cluster";
+import { healButton, type Controls, type Scene, type Step } from "./progress";
 
 export interface RealLesson {
   title: string;
@@ -28,56 +27,46 @@ export interface RealLesson {
   seen: string;
 }
 
-/** The user's position in a lesson. */
-export class LessonProgress {
-  /** The index of the current step, or the number of steps at the end. */
-  at = 0;
-  /** True if the step's button was pressed. */
-  acted = false;
-  /** The state when the step began. */
-  #startState: State | undefined;
+type Condition = (scene: Scene) => boolean;
 
-  constructor(readonly steps: readonly Step[]) {}
+const hasSpareServer: Condition = ({ now }) => toleratesFailure(now);
+const isWhole: Condition = ({ now }) => toleratesFailure(now) && !isPartitioned(now);
+const isThisTabCutOff: Condition = ({ now }) => toleratesFailure(now) && isCutOff(now, now.id);
+/** This tab is cut off and believes that it leads, but the others have a newer leader. */
+const isStaleLeader: Condition = (scene) =>
+  isThisTabCutOff(scene) && scene.now.role === "leader" && workingLeader(scene.now) !== undefined;
+const isReadWaiting: Condition = ({ press }) => press === "waiting";
+const isWriteWaiting: Condition = ({ press, isConsoleWaiting }) => press === "waiting" || isConsoleWaiting;
+const hasCommittedWrite: Condition = ({ now, writes }) => writes.some(({ index }) => index <= now.commitIndex);
 
-  /** Advances to the next step if the current one is done. */
-  async follow(now: State, entries: () => Promise<Record<string, string>>): Promise<void> {
-    this.#startState ??= now;
-    const copy = await entries().catch(() => ({}));
-    // Read this.at only after the await, because a concurrent call may have advanced it.
-    if (!this.steps[this.at]?.done(now, this.#startState, { entries: copy, acted: this.acted })) return;
-    this.at++;
-    this.#startState = now;
-    this.acted = false;
-  }
+/** Returns the leader for a button to act on. */
+function leaderId(now: State): string {
+  const leader = newestLeader(now);
+  if (!leader) throw new Error("there is no leader yet. Wait for the election, and try again.");
+  return leader.id;
 }
 
-/** Returns the servers that report that they lead, on both sides of a partition. */
-const leaders = (state: State) =>
-  state.members.filter((m) => m.role === "leader" && !m.stale && (m.reachable || m.blocked));
-const most = (members: readonly Member[], of: (member: Member) => number | null) =>
-  Math.max(0, ...members.map((m) => of(m) ?? 0));
-const term = (state: State) => most(state.members, (m) => m.term);
-const committed = (state: State) => most(state.members, (m) => m.commitIndex);
-/** Reports whether there is a leader of a newer term. */
-const hasNewerLeader = (now: State, then: State) => leaders(now).some((m) => (m.term ?? 0) > term(then));
-/** Reports whether all servers reach one another and follow the same leader. */
-const isFullyConnected = (state: State) =>
-  state.teaching.groups.length === 0 &&
-  state.leader !== "" &&
-  voters(state).every((m) => m.reachable && m.leader === state.leader);
-/** Returns the voters whose tabs are open, including partitioned ones. */
-const voters = (state: State) => state.members.filter((m) => m.voter && (m.reachable || m.blocked));
+function anotherFollower(now: State): string {
+  return presentVoters(now).find(({ self, id }) => !self && id !== leaderId(now))?.id ?? "";
+}
 
-const open = { label: "Open another tab", run: async () => openAnotherTab() };
+/** Replaces the partition. It restores the rules that the user has turned off, because the lesson expects them. */
+function partition(controls: Controls, now: State, change: Partial<Teaching>): Promise<unknown> {
+  return controls.teach({ ...defaultTeaching, slow: now.teaching.slow, ...change });
+}
+
+const open = { label: "Open another tab", run: async (controls: Controls) => controls.openTab() };
 const threeServers: Step = {
-  text: "A cluster of three servers tolerates one failure. Open this room in two more tabs, or on two phones.",
+  text: "This lesson needs three servers, so that one may fail. Open this room in more tabs, or on phones.",
   act: open,
-  done: (now) => voters(now).filter((m) => m.host === "").length >= 3 && now.leader !== "",
+  needs: () => true,
+  done: hasSpareServer,
 };
 const slower = (slow: number, why: string): Step => ({
   text: why,
-  act: { label: `Slow motion ×${slow}`, run: (api) => api.teach({ slow }) },
-  done: (now) => now.teaching.slow >= slow,
+  act: { label: `Slow motion ×${slow}`, run: (controls) => controls.teach({ slow }) },
+  needs: isWhole,
+  done: ({ now }) => now.teaching.slow >= slow,
 });
 /**
  * A tab's first write also opens its client session, which takes a second log entry. This step opens the session before
@@ -85,22 +74,48 @@ const slower = (slow: number, why: string): Step => ({
  */
 const slowWrite: Step = {
   text: "Slow time down, so that one write takes seconds.",
-  act: { label: "Slow motion ×50", run: (api) => api.put("lesson", "begun").then(() => api.teach({ slow: 50 })) },
-  done: (now) => now.teaching.slow >= 50,
+  act: {
+    label: "Slow motion ×50",
+    run: (controls) => controls.put("lesson", "begun").then(() => controls.teach({ slow: 50 })),
+  },
+  needs: isWhole,
+  done: ({ now }) => now.teaching.slow >= 50,
 };
-const heal = (text: string): Step => ({
+const lead: Step = {
+  text: "This tab will play the old leader. Make it the leader first.",
+  act: { label: "Lead", run: (controls, now) => controls.transfer(now.id) },
+  needs: isWhole,
+  done: ({ now }) => now.role === "leader" && isUnited(now),
+};
+const cutThisTab = (text: string, done: Condition): Step => ({
+  text,
+  act: { label: "Cut this tab off", run: (controls, now) => partition(controls, now, { groups: [[now.id]] }) },
+  needs: hasSpareServer,
+  done,
+});
+const cutThisLeader = (text: string, label: string, change: Partial<Teaching> = {}): Step => ({
   text,
   act: {
-    label: "Heal the partition",
-    run: (api, now) => api.teach({ ...defaultTeaching, slow: now.teaching.slow, groups: [] }),
+    label,
+    run: (controls, now) => partition(controls, now, { ...change, checkQuorum: false, groups: [[now.id]] }),
   },
-  done: isFullyConnected,
+  needs: ({ now }) => toleratesFailure(now) && now.role === "leader",
+  done: isStaleLeader,
 });
-const cutLeader = (text: string): Step => ({
+const cutLeader = (text: string, needs: Condition): Step => ({
   text,
-  act: { label: "Cut the leader off", run: (api, now) => api.partition([[now.leader]]) },
-  done: hasNewerLeader,
+  act: { label: "Cut the leader off", run: (controls, now) => partition(controls, now, { groups: [[leaderId(now)]] }) },
+  needs,
+  done: ({ hasReplacedLeader }) => hasReplacedLeader,
 });
+/** A last step. Its text relies on a condition for as long as the partition lasts. */
+const heal = (text: string, reliesOn: Condition): Step => ({
+  text,
+  act: healButton,
+  needs: (scene) => (isPartitioned(scene.now) ? reliesOn(scene) : hasSpareServer(scene)),
+  done: ({ now }) => isUnited(now),
+});
+const isLeaderReplaced: Condition = ({ hasReplacedLeader }) => hasReplacedLeader;
 
 /** The lessons, by their ids. */
 export const realLessons: Record<number, RealLesson> = {
@@ -112,12 +127,13 @@ export const realLessons: Record<number, RealLesson> = {
       cutLeader(
         "Who will lead next? Guess, then cut the leader off. Each tab shows its own election timeout as an arc. " +
           "The first to time out starts an election.",
+        hasSpareServer,
       ),
-      heal("The old leader still has its old term. What will it do when it hears of the new one?"),
+      heal("The old leader has not heard of the new one. What will it do when it does?", isLeaderReplaced),
     ],
     seen:
-      "The first server to time out asked for votes and got a majority. The old leader saw the higher term, " +
-      "and follows the new leader.",
+      "A follower that hears from no leader times out and asks for votes. With a majority, it leads a new term. An " +
+      "old leader that sees a higher term becomes a follower.",
   },
   [lessonIds["Committing a write"]]: {
     title: "Committing a write",
@@ -128,17 +144,21 @@ export const realLessons: Record<number, RealLesson> = {
         text:
           "How many replies does the leader need to commit a write? Guess, then write, and watch the entry " +
           "travel to the other logs.",
-        act: { label: "Write colour = green", run: (api) => api.put("colour", "green") },
-        done: (now, then) => most(now.members, (m) => m.lastIndex) > committed(then),
+        act: { label: "Write colour = green", run: (controls) => controls.put("colour", "green") },
+        needs: (scene) => isWhole(scene) && scene.now.teaching.slow >= 50,
+        done: ({ writes }) => writes.length > 0,
       },
       {
         text: "The entry is in some logs, but it is not committed yet. The leader counts the replies.",
-        done: (now, then) => committed(now) >= most(then.members, (m) => m.lastIndex),
+        // A leader of a later term may put another entry in its place.
+        needs: (scene) => isWhole(scene) && scene.now.term === scene.then.term,
+        done: ({ now, then }) =>
+          now.members.some(({ term, commitIndex }) => term === then.term && commitIndex >= then.lastIndex),
       },
     ],
     seen:
-      "Once a quorum had stored the entry, it was committed. The leader did not wait for the remaining " +
-      "servers, which got it anyway.",
+      "Once a quorum had stored the entry, it was committed. A leader does not wait for the remaining " +
+      "servers, which get the entry anyway.",
   },
   [lessonIds["Losing the leader"]]: {
     title: "Losing the leader",
@@ -146,25 +166,22 @@ export const realLessons: Record<number, RealLesson> = {
       threeServers,
       {
         text: "Write something that must not get lost.",
-        act: { label: "Write kept = yes", run: (api) => api.put("kept", "yes") },
-        done: (_, __, more) => more.entries["kept"] === "yes",
+        act: { label: "Write kept = yes", run: (controls) => controls.put("kept", "yes") },
+        needs: isWhole,
+        done: hasCommittedWrite,
       },
       {
         text:
           "What gets lost with the leader? Close the tab that leads. If that is this tab, have another one " +
           "lead first.",
-        act: {
-          label: "Have another tab lead",
-          run: (api, now) =>
-            api.transfer(voters(now).find((m) => !m.self && m.reachable && m.id !== now.leader)?.id ?? ""),
-        },
-        done: (now, then) => hasNewerLeader(now, then) && now.quorum.alive < then.quorum.alive,
+        act: { label: "Have another tab lead", run: (controls, now) => controls.transfer(anotherFollower(now)) },
+        needs: (scene) => (hasLeaderLeft(scene) ? reachesQuorum(scene.now, scene.now.id) : isWhole(scene)),
+        done: (scene) => hasLeaderLeft(scene) && workingLeader(scene.now) !== undefined,
       },
-      { text: "Is it still there?", done: (now, _, more) => now.leader !== "" && more.entries["kept"] === "yes" },
     ],
     seen:
-      "Nothing was lost. What is committed is in the logs of a majority, and only a server that has it can " +
-      "win an election.",
+      "There is a new leader, and it has your write. What is committed is in the logs of a majority, and only a " +
+      "server that has it can win an election.",
   },
   [lessonIds["A split vote"]]: {
     title: "A split vote",
@@ -176,25 +193,29 @@ export const realLessons: Record<number, RealLesson> = {
           "nobody answers, and steps down.",
         act: {
           label: "Cut all links",
-          run: (api, now) => api.teach({ slow: 10, groups: voters(now).map((m) => [m.id]) }),
+          run: (controls, now) => partition(controls, now, { slow: 10, groups: presentVoters(now).map((m) => [m.id]) }),
         },
-        done: (now) => now.teaching.groups.length > 1 && leaders(now).length === 0,
+        needs: hasSpareServer,
+        done: ({ now }) => presentVoters(now).every(({ id }) => sideOf(now, id).length === 1),
       },
       {
         text:
-          "Now a bare quorum is reconnected, and two of its servers start an election at the same moment. " +
-          "Each has voted for itself. Who wins?",
+          "There is no leader. Reconnect a bare quorum, and let two of its servers start an election at the same " +
+          "moment. Each votes for itself. Who wins?",
         act: { label: "Let two campaign", run: splitVote },
-        done: (now) => now.members.filter((m) => m.role === "candidate" && !m.stale && m.term === term(now)).length > 1,
+        needs: ({ now }) => toleratesFailure(now) && isPartitioned(now) && newestLeader(now) === undefined,
+        done: ({ now }) => isVoteSplit(now),
       },
       {
-        text: "Nobody has a majority. What ends this? Make time faster again and see.",
-        act: { label: "Slow motion ×10", run: (api) => api.teach({ slow: 10 }) },
-        done: hasNewerLeader,
+        text: "Neither got a majority in that term. What ends this? Make time faster again and see.",
+        act: { label: "Slow motion ×10", run: (controls) => controls.teach({ slow: 10, preVote: true }) },
+        needs: ({ now }) => isPartitioned(now) && presentVoters(now).some(({ id }) => reachesQuorum(now, id)),
+        done: ({ now }) => workingLeader(now) !== undefined,
       },
       heal(
-        "Randomness ended it: each server picks its own election timeout, so one of them was first. Now heal " +
-          "the partition.",
+        "A later election had a winner. Each server picks its election timeout at random, so one is usually first. " +
+          "Now heal the partition.",
+        hasSpareServer,
       ),
     ],
     seen: "An election can have no winner. Randomized election timeouts make repeated split votes unlikely.",
@@ -204,18 +225,16 @@ export const realLessons: Record<number, RealLesson> = {
     steps: [
       threeServers,
       slower(10, "Commands time out after 5 seconds. Slow time down, and they wait for 50."),
-      {
-        text: "Cut this tab off from all others.",
-        act: { label: "Cut this tab off", run: (api, now) => api.partition([[now.id]]) },
-        done: (now) => now.quorum.alive < now.quorum.needed,
-      },
+      cutThisTab("Cut this tab off from all others.", isThisTabCutOff),
       {
         text: "Write something here. What will this server say: yes, no, or nothing?",
-        act: { label: "Write note = hello", run: (api) => api.put("note", "hello") },
-        done: (_, __, more) => more.acted,
+        act: { label: "Write note = hello", run: (controls) => controls.put("note", "hello") },
+        needs: isThisTabCutOff,
+        done: isWriteWaiting,
       },
       heal(
         "It does not answer, because it cannot reach a quorum. Heal the partition and see what becomes of the write.",
+        isThisTabCutOff,
       ),
     ],
     seen: "Without a quorum nothing is committed. A command waits until the quorum is back, or else reports a timeout.",
@@ -224,26 +243,23 @@ export const realLessons: Record<number, RealLesson> = {
     title: "A network partition",
     steps: [
       threeServers,
+      lead,
+      cutThisLeader(
+        "With check-quorum, a leader steps down if it does not hear from a quorum. Turn it off and cut " +
+          "this leader off. How many leaders will there be?",
+        "Cut off a leader that does not notice",
+      ),
       {
         text:
-          "With check-quorum, a leader steps down if it does not hear from a quorum. Turn it off and cut " +
-          "the leader off. How many leaders will there be?",
-        act: {
-          label: "Cut off a leader that does not notice",
-          run: (api, now) => api.teach({ checkQuorum: false, groups: [[now.leader]] }),
-        },
-        done: (now) => new Set(leaders(now).map((m) => m.term)).size > 1,
-      },
-      {
-        text:
-          "There are two leaders, in different terms. Write something here, and something else in a tab on " +
-          "the other side of the partition. Which write survives?",
-        act: { label: "Write here", run: (api, now) => api.put("survivor", now.name) },
-        done: (_, __, more) => more.acted,
+          "There are two leaders, in different terms. Write something here. If you like, write something else in a " +
+          "tab on the other side of the partition. Which write survives?",
+        act: { label: "Write here", run: (controls, now) => controls.put("survivor", now.name) },
+        needs: isStaleLeader,
+        done: (scene) => isWriteWaiting(scene) && scene.now.lastIndex > scene.now.commitIndex,
       },
       heal(
-        "Only the side with a majority could commit. Heal the partition, and look at the log: whose entry is " +
-          "discarded?",
+        "Only the side with a majority can commit. Heal the partition, and look at the log: whose entry is discarded?",
+        isStaleLeader,
       ),
     ],
     seen:
@@ -255,20 +271,31 @@ export const realLessons: Record<number, RealLesson> = {
     steps: [
       threeServers,
       {
-        text: "Leave one server behind: cut it off.",
-        act: { label: "Cut one follower off", run: (api, now) => api.partition([[laggingServer(now)]]) },
-        done: (now) => now.teaching.groups.length > 1,
+        text: "Leave another tab's server behind: cut it off.",
+        act: {
+          label: "Cut one follower off",
+          run: (controls, now) => partition(controls, now, { groups: [[anotherFollower(now)]] }),
+        },
+        needs: hasSpareServer,
+        done: ({ now }) => workingLeader(now)?.id === now.leader,
       },
       {
         text: "Write something that it does not hear of.",
-        act: { label: "Write news = missed", run: (api) => api.put("news", "missed") },
-        done: (now) => voters(now).some((m) => m.lastIndex !== null && m.lastIndex < committed(now)),
+        act: { label: "Write news = missed", run: (controls) => controls.put("news", "missed") },
+        needs: ({ now }) =>
+          toleratesFailure(now) && reachesQuorum(now, now.id) && presentVoters(now).some(({ id }) => isCutOff(now, id)),
+        done: hasCommittedWrite,
       },
       cutLeader(
         "Now the others lose their leader, and meet the one that was left behind. It has waited as long as they " +
           "did. Can it win?",
+        (scene) => hasSpareServer(scene) && isPartitioned(scene.now) && isOneLeftBehind(scene),
       ),
-      heal("It cannot: the other server's log is more up-to-date, so it would refuse its vote. Heal the partition."),
+      heal(
+        "A server that lacks a committed write cannot win: the others' logs are more up-to-date, so they refuse " +
+          "their votes. Heal the partition.",
+        hasSpareServer,
+      ),
     ],
     seen:
       "A server votes only for a log at least as up-to-date as its own: the later term of the last entry " +
@@ -278,28 +305,22 @@ export const realLessons: Record<number, RealLesson> = {
     title: "A stale read",
     steps: [
       threeServers,
-      {
-        text: "This tab will play the old leader. Make it the leader first.",
-        act: { label: "Lead", run: (api, now) => api.transfer(now.id) },
-        done: (now) => now.leader === now.id,
-      },
-      {
-        text:
-          "Cut it off, with check-quorum off, so that it still believes that it leads. The others elect " +
-          "another leader.",
-        act: {
-          label: "Cut this leader off",
-          run: (api, now) => api.teach({ slow: 10, checkQuorum: false, groups: [[now.id]] }),
-        },
-        done: (now) => now.role === "leader" && leaders(now).length > 1,
-      },
+      lead,
+      cutThisLeader(
+        "Cut it off, with check-quorum off, so that it still believes that it leads. The others elect another leader.",
+        "Cut this leader off",
+        { slow: 10 },
+      ),
       {
         text: "The others may have changed anything by now. Read here. Will the old leader answer from its own copy?",
-        act: { label: "Read colour", run: (api) => api.get("colour") },
-        done: (_, __, more) => more.acted,
+        act: { label: "Read colour", run: (controls) => controls.get("colour") },
+        needs: isStaleLeader,
+        done: isReadWaiting,
       },
       heal(
-        "It first checks with a quorum that it still leads, and gets no reply. Heal the partition: now it can answer.",
+        "It first checks with a quorum that it still leads, and gets no reply. Heal the partition, so that it can " +
+          "answer.",
+        isStaleLeader,
       ),
     ],
     seen: "A leader answers a read only after a majority has confirmed it. So no client gets a stale value.",
@@ -308,28 +329,35 @@ export const realLessons: Record<number, RealLesson> = {
     title: "Linearizability",
     steps: [
       threeServers,
+      // A new leader commits an entry of its own, which the next step must not take for the write.
+      cutThisTab("This tab and another one are two clients. Cut this one off.", ({ now }) => {
+        const leader = workingLeader(now);
+        return leader !== undefined && leader.commitIndex === leader.lastIndex;
+      }),
       {
-        text: "This tab and another one are two clients. Cut this one off.",
-        act: { label: "Cut this tab off", run: (api, now) => api.partition([[now.id]]) },
-        done: (now) => now.quorum.alive < now.quorum.needed,
+        // This tab cannot see the other side's entries, only how many are committed.
+        text: "Have the other side commit something. In another tab, type: put x 2",
+        needs: (scene) => isThisTabCutOff(scene) && workingLeader(scene.now)?.term === workingLeader(scene.then)?.term,
+        done: ({ now, then }) => {
+          const [is, was] = [workingLeader(now), workingLeader(then)];
+          return is !== undefined && is.term === was?.term && is.commitIndex > was.commitIndex;
+        },
       },
       {
-        text: "In another tab, type: put x 2. Wait there until it is answered.",
-        done: (now, then) => committed(now) > committed(then),
-      },
-      {
-        text: "This tab's copy does not have x=2. Read x here. What will it answer?",
-        act: { label: "Read x", run: (api) => api.get("x") },
-        done: (_, __, more) => more.acted,
+        text: "The other side has committed something that this tab's copy lacks. Read x here. What will it answer?",
+        act: { label: "Read x", run: (controls) => controls.get("x") },
+        needs: isThisTabCutOff,
+        done: isReadWaiting,
       },
       heal(
-        "The other tab had its answer before you asked, so the old value would be wrong. This tab cannot know " +
-          "the new one, and says nothing. Heal the partition.",
+        "A read must see every write that was answered before it began. This tab cannot know those, so it says " +
+          "nothing. Heal the partition.",
+        isThisTabCutOff,
       ),
     ],
     seen:
-      "The history was linearizable: every answer was as if there were a single copy of x. A server that " +
-      "could not be sure did not answer.",
+      "A server that cannot be sure does not answer. So every answer is as if there were a single copy of x, which " +
+      "is what linearizable means.",
   },
   [lessonIds["Exactly once"]]: {
     title: "Exactly once",
@@ -337,28 +365,29 @@ export const realLessons: Record<number, RealLesson> = {
       threeServers,
       {
         text: "This tab will be a client of another one. Make another tab the leader.",
-        act: {
-          label: "Follow another tab",
-          run: (api, now) => api.transfer(voters(now).find((m) => !m.self && m.reachable)?.id ?? ""),
-        },
-        done: (now) => now.leader !== "" && now.leader !== now.id,
+        act: { label: "Follow another tab", run: (controls, now) => controls.transfer(anotherFollower(now)) },
+        needs: isWhole,
+        done: ({ now }) => isUnited(now),
       },
-      slowWrite,
+      { ...slowWrite, needs: (scene) => isWhole(scene) && scene.now.role !== "leader" },
       {
         text:
           "Write something, and lose the leader before it answers. Nobody is that fast, so the button does " +
           "both. What will this tab do without an answer?",
         act: { label: "Write sent = once, and cut the leader off", run: writeUnanswered },
-        done: hasNewerLeader,
+        needs: (scene) =>
+          isPressedAndCut(scene) || (isWhole(scene) && scene.now.role !== "leader" && scene.now.teaching.slow >= 50),
+        done: (scene) => isPressedAndCut(scene) && scene.hasReplacedLeader,
       },
       heal(
-        "It did not know whether the write was committed, so it retried with the next leader. Heal the " +
-          "partition, and look for the write in the log.",
+        "Without an answer, a tab cannot know whether its write was committed, so it retries with the next leader. " +
+          "Heal the partition, and look for the write in the log.",
+        hasSpareServer,
       ),
     ],
     seen:
-      "If the next leader had the write already, the log has it twice. It took effect once, because each " +
-      "write has a sequence number that the servers remember.",
+      "If the next leader already has a write that is retried, the log has it twice. It takes effect once, because " +
+      "each write has a sequence number that the servers remember.",
   },
   [lessonIds["Membership changes"]]: {
     title: "Membership changes",
@@ -367,63 +396,84 @@ export const realLessons: Record<number, RealLesson> = {
       {
         text: "Open one more tab of this room. Who decides while the members change: the old ones, or the new ones?",
         act: open,
-        done: (now, then) =>
-          now.configuration.learners.length > then.configuration.learners.length ||
-          now.configuration.outgoing.length > 0 ||
-          now.quorum.voters > then.quorum.voters,
+        needs: ({ now }) => !isPartitioned(now),
+        done: ({ now, then }) => presentMembers(now).some(({ id }) => !hasJoined(then, id)),
       },
       {
         text:
-          "It first copies the log as a learner. Then comes joint consensus: the old and the new majority " +
-          "must both agree.",
-        done: (now) =>
-          !now.members.some((m) => m.role === "learner") &&
+          "A new server first copies the log as a learner. Unless five servers vote already, joint consensus " +
+          "follows: the old and the new majority must both agree.",
+        needs: ({ now, then }) => !isPartitioned(now) && presentMembers(now).length >= presentMembers(then).length,
+        done: ({ now, then }) =>
+          presentMembers(then).every(({ id }) => hasJoined(now, id)) &&
           now.configuration.outgoing.length === 0 &&
           now.configuration.committed,
       },
     ],
-    seen: "At no point could the old and the new majority decide independently.",
+    seen: "Raft changes the voters in two steps, so the old and the new majority can never decide independently.",
   },
 };
 
-/** Returns the server that lesson 7 leaves behind: neither the leader nor this tab's server. */
-function laggingServer(now: State): string {
-  return voters(now).find((m) => m.id !== now.leader && !m.self)?.id ?? "";
+/** Reports whether a server that led during this step has gone while it was leading. */
+function hasLeaderLeft({ now, then }: Scene): boolean {
+  return now.members.some((member) => isAway(member) && member.role === "leader" && member.term >= then.term);
+}
+
+/** Reports whether a bare quorum has two candidates of one term. Each has its own vote, so neither can win. */
+function isVoteSplit(now: State): boolean {
+  return presentVoters(now).some(({ id, term }) => {
+    const side = sideOf(now, id),
+      candidates = side.filter((voter) => voter.role === "candidate" && voter.term === term);
+    return side.length === now.quorum.needed && candidates.length > 1;
+  });
+}
+
+/** Reports whether a voter lacks what was committed when the step began, or may be catching up with a new leader. */
+function isOneLeftBehind({ now, then }: Scene): boolean {
+  return presentVoters(now).some(({ lastIndex }) => lastIndex < then.commitIndex) || isCutOff(now, then.leader);
+}
+
+/** Reports whether the step's button has cut off the leader, and left this tab with a quorum. */
+function isPressedAndCut({ now, press }: Scene): boolean {
+  return (press === "waiting" || press === "answered") && isPartitioned(now) && reachesQuorum(now, now.id);
+}
+
+/** Reports whether a server has its final place in the cluster. */
+function hasJoined({ members }: State, id: string): boolean {
+  return members.some((member) => member.id === id && (member.voter || member.role === "standby"));
 }
 
 /**
  * Starts a write, and partitions the leader as soon as another server has the entry, before this tab can receive the
  * reply.
  */
-async function writeUnanswered(api: Tabraft, now: State): Promise<unknown> {
-  const written = api.put("sent", "once"),
-    before = committed(now);
-  await Promise.race([
-    written,
-    new Promise<void>((resolve) => {
-      const end = api.on("state", ({ members }) => {
-        if (!members.some((m) => m.id !== now.leader && (m.lastIndex ?? 0) > before)) return;
-        end();
-        resolve();
-      });
-    }),
-  ]);
-  await api.teach({ slow: 10, groups: [[now.leader]] }); // at a higher slowdown, the election would take a minute
+async function writeUnanswered(controls: Controls, now: State): Promise<unknown> {
+  const written = controls.put("sent", "once"),
+    before = Math.max(...now.members.map(({ lastIndex }) => lastIndex));
+  let isSettled = false;
+  void written.catch(() => {}).then(() => (isSettled = true));
+  const hasSpread = () => controls.state().members.some((m) => m.id !== now.leader && m.lastIndex > before);
+  while (!isSettled && !hasSpread()) await controls.sleep(50);
+  if (isSettled) {
+    await written;
+    throw new Error("the leader answered first. Try again.");
+  }
+  await partition(controls, now, { slow: 10, groups: [[now.leader]] }); // at ×50, the election would take a minute
   return written;
 }
 
 /**
- * Causes a split vote. It keeps exactly a quorum of servers connected, because with fewer, pre-vote would prevent any
- * election. In slow motion, two of those servers become candidates before either one's vote request arrives.
+ * Causes a split vote. It connects exactly a quorum of servers, so that a candidate needs all their votes. In slow
+ * motion, two of them become candidates of one term before either one's vote request arrives.
  */
-async function splitVote(api: Tabraft, now: State): Promise<void> {
-  const ids = voters(now).map((m) => m.id),
-    [a, b] = ids;
-  if (!a || !b) return;
-  await api.teach({
-    slow: 50,
-    groups: [ids.slice(0, now.quorum.needed), ...ids.slice(now.quorum.needed).map((id) => [id])],
-  });
-  await new Promise((resolve) => setTimeout(resolve, 500)); // until both servers know about the slow motion
-  await api.campaign(a, b);
+async function splitVote(controls: Controls, now: State): Promise<void> {
+  const voters = presentVoters(now),
+    sharedTerm = voters.find((a) => voters.some((b) => a !== b && a.term === b.term))?.term;
+  const ordered = [...voters.filter((m) => m.term === sharedTerm), ...voters.filter((m) => m.term !== sharedTerm)],
+    ids = ordered.map(({ id }) => id),
+    { needed } = now.quorum;
+  const groups = [ids.slice(0, needed), ...ids.slice(needed).map((id) => [id])];
+  await partition(controls, now, { slow: 50, preVote: false, groups }); // with pre-vote, one may yield to the other
+  await controls.sleep(500); // until both servers know these settings
+  await controls.campaign(...ids.slice(0, 2));
 }

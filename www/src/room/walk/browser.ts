@@ -13,7 +13,7 @@ interface Requests {
   create: [object, number];
   /** `id` is the server that the tab ran before a reload. */
   open: [{ room: number; id?: string }, number];
-  /** Lets virtual time pass, and returns the values of the writes that have no answer yet. */
+  /** Lets virtual time pass, and returns the values of the reads and writes that have no answer yet. */
   wait: [{ ms: number }, string[]];
   truth: [{ room: number }, Recorded];
   /** Counts how often each message, given as "sent|received FROM TO TYPE TERM", was sent or received. */
@@ -25,6 +25,11 @@ interface Requests {
   crash: [{ tab: number }, null];
   restart: [{ tab: number }, null];
   put: [{ tab: number; key: string; value: string }, null];
+  /** `value` names the read, as a write's value names the write. */
+  get: [{ tab: number; key: string; value: string }, null];
+  /** Returns the values of the reads and writes that have failed. */
+  failed: [object, string[]];
+  campaign: [{ tab: number; ids: string[] }, null];
   teach: [{ tab: number; change: Partial<Teaching> }, null];
   transfer: [{ tab: number; id: string }, null];
   snapshot: [{ tab: number }, null];
@@ -33,7 +38,7 @@ interface Requests {
 const buffer = Buffer.alloc(1 << 22);
 
 /** The requests that change nothing, and the replies to them since the last other request. */
-const queries = new Set<keyof Requests>(["truth", "messages", "state", "log", "election"]),
+const queries = new Set<keyof Requests>(["truth", "messages", "state", "log", "election", "failed"]),
   replies = new Map<string, unknown>();
 
 export function request<K extends keyof Requests>(name: K, args: Requests[K][0]): Requests[K][1] {

@@ -24,6 +24,9 @@ interface RecordedServer {
   writes: Record<number, { text: string; term: number }>;
   snapshotIndex: number;
   commitIndex: number;
+  lastIndex: number;
+  /** How many of its saves have replaced entries. */
+  discarded: number;
   taughtAt: number[];
   /** When it last heard from the leader of each term. */
   heardAt: Record<number, number>;
