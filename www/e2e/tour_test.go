@@ -151,6 +151,7 @@ func TestCutOffLeaderShowsWhatIsPendingUntilItStops(t *testing.T) {
 	waitTrue(t, leader, "no offer to start the running tour", spreadTimeout,
 		firstWithText("tabraft-room button", "Start the tour")+" === undefined")
 	leader.clickText("tabraft-room button", "Teaching tools")
+	waitTrue(t, leader, "the tour to end", spreadTimeout, `document.querySelector("tabraft-tour").hidden`)
 	leader.eval("tabraft.crash()", nil)
 	waitText(t, leader, "tabraft-teaching", "does not know the room's settings", spreadTimeout)
 	waitTrue(t, leader, "no settings in the banner", spreadTimeout,

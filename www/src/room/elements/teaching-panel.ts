@@ -6,6 +6,7 @@ import { button, h } from "../../ui/dom";
 import { ActionAnswer } from "./action-answer";
 import { live } from "../live";
 import { mayTimeOut, timeOutText, timeOutTitle } from "../time-out";
+import { isTouring, storeStage } from "../tour";
 import { at } from "../../ui/site";
 import { membersOf } from "../../ui/labels";
 
@@ -42,10 +43,10 @@ export class TeachingPanel extends HTMLElement {
         h("p", { class: "summary" }, "for all tabs"),
         button("✕", () => (this.hidden = true), { class: "quiet", "aria-label": "Close" }),
       ),
+      this.#answer.element, // outside the scroller, so that it is in sight from every button
       h(
         "div",
         { class: "scroller" },
-        this.#answer.element,
         this.#stopped,
         h("fieldset", { class: "paces" }, h("legend", {}, "Slow motion"), ...this.#paces.map((pace) => pace.element)),
         h("fieldset", {}, h("legend", {}, "Partition these servers from the rest"), this.#servers),
@@ -70,6 +71,9 @@ export class TeachingPanel extends HTMLElement {
     this.hidden = !this.hidden && details.hidden;
     if (this.hidden) return;
     details.hidden = true;
+    // The tour's instructions would contradict the teacher's, and its card takes the tools' space.
+    if (isTouring()) storeStage("seen");
+    live.redraw();
     if (live.state) this.#draw(live.state);
     this.scrollIntoView({ block: "nearest" });
   }
