@@ -240,8 +240,12 @@ export class ClassStatus extends HTMLElement {
     this.#device.replaceChildren(
       h("p", {}, deviceText),
       qrCode(address, "QR code for your other device"),
-      button("Copy link", () => void copyLink()),
-      outcome,
+      h(
+        "div",
+        { class: "actions" },
+        button("Copy link", () => void copyLink()),
+        outcome,
+      ),
     );
     this.#device.hidden = false;
     this.#device.scrollIntoView({ block: "nearest" });
