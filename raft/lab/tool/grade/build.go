@@ -2,6 +2,7 @@ package grade
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"os"
 
@@ -41,11 +42,31 @@ func optimize(program string) error {
 	if err != nil {
 		return err
 	}
+	if isCutOff(linked) {
+		return &builder.BuildError{Lines: "the linker wrote only a part of the program: no space left on device"}
+	}
 	optimized, err := gowasm.ForWazero(linked)
 	if err != nil {
 		return nil // keep the unoptimized program, which gives the same results
 	}
 	return os.WriteFile(program, optimized, 0o600)
+}
+
+// isCutOff reports whether a WebAssembly program ends within a section. Go's linker leaves such a file on a full disk,
+// without reporting an error.
+func isCutOff(program []byte) bool {
+	const headerSize = 8
+	if len(program) <= headerSize {
+		return true
+	}
+	for rest := program[headerSize:]; len(rest) > 0; {
+		size, n := binary.Uvarint(rest[1:]) // it follows the section's id
+		if n <= 0 || size > uint64(len(rest)-1-n) {
+			return true
+		}
+		rest = rest[1+n+int(size):]
+	}
+	return false
 }
 
 func (g *grading) compile(ctx context.Context, s *staged, program string, onTextbook bool) error {

@@ -98,6 +98,18 @@ func TestComputersFaultsAreToldFromTheSubmissions(t *testing.T) {
 	}
 }
 
+func TestProgramThatIsCutOffMeansAFullDisk(t *testing.T) {
+	const whole = "\x00asm\x01\x00\x00\x00" + "\x00\x84\x80\x80\x80\x00\x01abc" // a section with a padded size
+	program := filepath.Join(t.TempDir(), "submission.wasm")
+	for length := range len(whole) + 1 {
+		must.Succeed(t, os.WriteFile(program, []byte(whole[:length]), 0o600))
+		err := optimize(program)
+		if isFull := isComputersFault(err) && diskFull.MatchString(err.Error()); isFull != (length < len(whole)) {
+			t.Errorf("with %d bytes: %v", length, err)
+		}
+	}
+}
+
 func TestKilledLinkerIsNotBlamedOnTheTests(t *testing.T) {
 	tier.Lab(t)
 	dir := t.TempDir()
