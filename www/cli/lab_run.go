@@ -37,7 +37,8 @@ type labRunOptions struct {
 	builder.Options
 	builtin, strict, onTextbook, asJSON, race, verbose bool
 
-	fallback *raceFallback // set if -race cannot use Go's detector
+	files    builder.Reading // the only source of the student's code
+	fallback *raceFallback   // set if -race cannot use Go's detector
 	recorded builder.Replay
 	opened   *builder.Package  // stays open for the replay
 	sources  map[string]string // the student's files, once blameField has read them
@@ -96,6 +97,7 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 			o.Seed, _ = strconv.ParseUint(link.Field("seed"), 10, 64)
 		}
 	}
+	o.files = builder.ReadOnce(dir)
 	pattern, isSeedGiven := o.Run, o.Seed != 0
 	if !isSeedGiven {
 		o.Seed = suite.RandomSeed()
@@ -116,7 +118,7 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 	var own *ownTests
 	notOwn := checkout.ErrNoTests
 	if !o.builtin && !o.onTextbook && o.Year == 0 {
-		own, notOwn = o.buildOwn(ctx, dir, temp, stderr)
+		own, notOwn = o.buildOwn(ctx, temp, stderr)
 	}
 	var report *builder.Report
 	switch usage := (*usageError)(nil); {
@@ -133,7 +135,7 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 	report.LabsDetector = o.fallback.check() != nil
 	report.Race = o.usesGosDetector() || report.LabsDetector
 	for _, r := range report.Results {
-		o.blameField(r, dir)
+		o.blameField(r)
 	}
 	switch {
 	case o.asJSON:
@@ -154,9 +156,9 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 		fmt.Fprint(stdout, report.Table())
 	}
 	if o.asJSON {
-		printUntestedParts(stderr, dir)
+		printUntestedParts(stderr, o.files, dir)
 	} else {
-		printUntestedParts(stdout, dir)
+		printUntestedParts(stdout, o.files, dir)
 	}
 	if report.Shown() != nil && !o.asJSON {
 		o.explain(ctx, report, dir, stdout, stderr)
@@ -211,7 +213,7 @@ func (o *labRunOptions) runBuiltin(
 	o.Replay = o.replay(dir, "") // before the build detects a year that the user has not named
 	program := toolchain.Executable(temp, "lab")
 	var notes strings.Builder
-	p, err := builder.Open(ctx, dir)
+	p, err := o.files.Open(ctx)
 	if err == nil {
 		o.opened = p
 		if p.Work != nil {

@@ -29,10 +29,9 @@ type ownTests struct {
 	service  bool
 }
 
-// openOwn opens the packages that contain the course's tests. at is the FOLDER argument of lab run. root is the
-// checkout's root directory, or "" if the checkout is not a directory. If there are no tests, the error is
-// checkout.ErrNoTests.
-func openOwn(ctx context.Context, at string) (packages []*checkout.Package, root string, err error) {
+// openOwn opens the packages that contain the course's tests. root is the checkout's root directory, or "" if
+// the checkout is not a directory. If there are no tests, the error is checkout.ErrNoTests.
+func openOwn(ctx context.Context, from builder.Reading) (packages []*checkout.Package, root string, err error) {
 	open := func(l builder.Location, err error) error {
 		if err != nil {
 			return checkout.ErrNoTests // builder.Open reports the error
@@ -53,15 +52,15 @@ func openOwn(ctx context.Context, at string) (packages []*checkout.Package, root
 		}
 		return nil
 	}
-	if err = open(builder.Named(at)); errors.Is(err, checkout.ErrNoTests) {
-		err = open(builder.Locate(at))
+	if err = open(from.Named()); errors.Is(err, checkout.ErrNoTests) {
+		err = open(from.Locate())
 	}
 	return packages, root, err
 }
 
 // buildOwn compiles the checkout's tests that match -run. It writes the programs to the folder temp.
-func (o *labRunOptions) buildOwn(ctx context.Context, at, temp string, stderr io.Writer) (*ownTests, error) {
-	packages, root, err := openOwn(ctx, at)
+func (o *labRunOptions) buildOwn(ctx context.Context, temp string, stderr io.Writer) (*ownTests, error) {
+	packages, root, err := openOwn(ctx, o.files)
 	if err != nil {
 		return nil, err
 	}
@@ -148,7 +147,7 @@ func (o *labRunOptions) runOwn(
 	}
 	report.Tests = builder.CheckoutTests
 	if !o.Real && report.Found() && !own.service {
-		asked.aim(ctx, report, at, temp, stderr)
+		asked.aim(ctx, report, temp, stderr)
 	}
 	if !o.Real && own.service {
 		o.findFault = func(failed builder.Result, wantsLine bool, out io.Writer) *runner.Blame {
@@ -168,8 +167,8 @@ const investigating = "investigating with the lab's own tests; this does not cha
 
 // aim runs the lab's built-in tests to find out whether a Raft's suspected bug causes a real failure. It changes no
 // verdict, so it ignores its own errors.
-func (o *labRunOptions) aim(ctx context.Context, report *builder.Report, at, temp string, log io.Writer) {
-	p, err := builder.Open(ctx, at)
+func (o *labRunOptions) aim(ctx context.Context, report *builder.Report, temp string, log io.Writer) {
+	p, err := o.files.Open(ctx)
 	if err != nil {
 		return
 	}
@@ -186,7 +185,7 @@ func (o *labRunOptions) aim(ctx context.Context, report *builder.Report, at, tem
 func (o *labRunOptions) compareWithBuiltin(
 	ctx context.Context, failed builder.Result, wantsLine bool, at, temp string, out, log io.Writer,
 ) (blame *runner.Blame) {
-	p, err := builder.Open(ctx, at)
+	p, err := o.files.Open(ctx)
 	if err != nil {
 		return nil
 	}

@@ -19,8 +19,8 @@ import (
 // lab_run_parts.go: `tabraft lab run` tests one part of a student's work, although a file or a link can have several.
 
 // printUntestedParts prints a command for each part of the work at a path that lab run does not test.
-func printUntestedParts(w io.Writer, at string) {
-	l, err := builder.Locate(at)
+func printUntestedParts(w io.Writer, files builder.Reading, at string) {
+	l, err := files.Locate()
 	if err != nil {
 		return // the path names another package of a checkout, which has tests of its own
 	}

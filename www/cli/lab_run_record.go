@@ -38,7 +38,7 @@ func (o *labRunOptions) explain(ctx context.Context, report *builder.Report, dir
 			source = ", from a recorded replay"
 		}
 	}
-	o.blameField(r, dir)
+	o.blameField(r)
 	r.FollowsGuide = o.opened != nil && !submission.NeedsImport(o.opened.From.Checkout())
 	fmt.Fprintf(stdout, "\nExplaining %s with seed %d%s:\n", run.Test, run.Seed, source)
 	if o.verbose {
@@ -57,6 +57,10 @@ func (o *labRunOptions) explain(ctx context.Context, report *builder.Report, dir
 	}
 	if o.scanDelays != nil && run.Failure != nil && r.Failure != nil && r.Failure.MayNeedDelays && ctx.Err() == nil {
 		o.printDelayedLine(r, stdout)
+	}
+	if changed := o.files.Changed(); len(changed) > 0 {
+		fmt.Fprintf(stdout, "  Note:     you have saved %s since the run began. This report is about the earlier text.\n",
+			strings.Join(changed, ", "))
 	}
 	if o.verbose {
 		return
@@ -94,13 +98,13 @@ func (o *labRunOptions) printDelayedLine(r builder.Result, stdout io.Writer) {
 }
 
 // blameField makes a lower-case field the diagnosis of a run, if it is the cause.
-func (o *labRunOptions) blameField(r builder.Result, dir string) {
+func (o *labRunOptions) blameField(r builder.Result) {
 	f := cmp.Or(r.Failure, r.Beyond)
 	if f == nil || len(f.Unsent) == 0 {
 		return
 	}
 	if o.sources == nil {
-		if l, err := builder.Locate(dir); err == nil {
+		if l, err := o.files.Locate(); err == nil {
 			files, _ := l.Checkout()
 			o.sources = unexported.Read(files)
 		}

@@ -2,13 +2,13 @@
 // program. Package checkout does the same for a course's own tests. In reading order:
 //
 //	new.go      `lab new`: a module with a copy of the lab's packages
-//	locate.go   finds the Raft or the service that an argument names
+//	locate.go   finds the Raft or the service that an argument names; disk.go reads its files only once
 //	open.go     imports it into a temporary module if necessary
 //	build.go    compiles the test program; embed.go and gaps.go add files that it needs
 //	goline.go   ignores a go.mod's wish for a Go that the lab cannot use
 //	textbook.go replaces the Raft below a service
 //	unfit.go    tells whether a failed build is the student's fault
-//	process.go  one execution of that program
+//	process.go  one execution of that program; scratch.go keeps it out of the student's folders
 //	run.go      many runs in parallel; report.go summarizes them
 //	record.go   replays a failed run in an instrumented program
 //	races.go    repeats a run with the lab's race detector
@@ -23,6 +23,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -110,6 +111,14 @@ func (p *Package) Source(file string) []byte {
 	return text
 }
 
+// files returns the files of the module in which the package is built.
+func (p *Package) files() fs.FS {
+	if p.copied {
+		return os.DirFS(p.Root)
+	}
+	return p.From.disk.below(p.Root)
+}
+
 // folder returns the package's folder in its module.
 func (p *Package) folder() string {
 	if p.copied {
@@ -132,7 +141,7 @@ func (p *Package) module() string {
 
 // Parts returns the packages that make up a service. It returns nil for a Raft.
 func (p *Package) Parts() []submission.Part {
-	parts, _ := submission.PartsOf(os.DirFS(p.Root), p.folder())
+	parts, _ := submission.PartsOf(p.files(), p.folder())
 	return parts
 }
 
@@ -192,7 +201,25 @@ func (p *Package) Build(ctx context.Context, out string) error {
 }
 
 // build compiles the program with an overlay of files, given by their paths in the module. An empty text hides a file.
+//
+// The go command reads a package that is built in place from the disk. So the overlay also gets the earlier text of each
+// file that has been saved since it was read, and the build is repeated if a further one was saved while it ran.
 func (p *Package) build(ctx context.Context, out string, overlay map[string]string) error {
+	earlier := p.From.disk.edits(p.Root)
+	for {
+		all := maps.Clone(earlier)
+		maps.Copy(all, overlay)
+		err := p.compile(ctx, out, all)
+		known := len(earlier)
+		maps.Copy(earlier, p.From.disk.edits(p.Root))
+		if len(earlier) == known {
+			return err
+		}
+	}
+}
+
+// compile runs the go command for build.
+func (p *Package) compile(ctx context.Context, out string, overlay map[string]string) error {
 	temp, err := os.MkdirTemp("", "tabraft-lab-")
 	if err != nil {
 		return err

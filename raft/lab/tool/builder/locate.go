@@ -8,6 +8,7 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"tabraft/raft/input"
@@ -24,17 +25,47 @@ type Location struct {
 type origin struct {
 	top      string // the absolute path of the folder or the archive, or the link
 	isPacked bool
+	disk     *disk // reads a folder's files
+}
+
+// A Reading is the files that a user's argument names, each as it was when it was first read.
+type Reading struct {
+	origin
+	files  fs.FS
+	folder string
+	err    error
+}
+
+// ReadOnce opens an argument like that of Locate. All packages that come from the result are built from the same text,
+// whatever is saved meanwhile.
+func ReadOnce(at string) Reading { return read(at, &disk{saved: map[string]*content{}}) }
+
+func read(at string, from *disk) (r Reading) {
+	r.origin, r.files, r.folder, r.err = open(at, from)
+	return r
+}
+
+// Changed returns the names of the Go files that differ from what was read.
+func (r Reading) Changed() (names []string) {
+	for name := range r.disk.edits(r.top) {
+		names = append(names, path.Base(name))
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // Locate returns the Raft or the service that a user's argument means: see submission.Find. The argument is a folder,
 // one of its Go files, an archive or a link. A folder in an archive or a link is named like one on disk:
 // myraft.txtar/kvraft.
-func Locate(at string) (Location, error) {
-	o, files, folder, err := open(at)
-	if err != nil {
-		return Location{}, err
+func Locate(at string) (Location, error) { return read(at, nil).Locate() }
+
+// Locate is like the function Locate.
+func (r Reading) Locate() (Location, error) {
+	if r.err != nil {
+		return Location{}, r.err
 	}
-	found, err := submission.Find(files, folder)
+	o, folder := r.origin, r.folder
+	found, err := submission.Find(r.files, folder)
 	if ambiguous := (*submission.AmbiguousError)(nil); errors.As(err, &ambiguous) && !o.isPacked {
 		var paths []string
 		for _, raft := range ambiguous.Rafts {
@@ -49,16 +80,18 @@ func Locate(at string) (Location, error) {
 }
 
 // Named is like Locate, but returns the named folder itself, whatever it holds.
-func Named(at string) (Location, error) {
-	o, files, folder, err := open(at)
-	if err != nil {
-		return Location{}, err
+func Named(at string) (Location, error) { return read(at, nil).Named() }
+
+// Named is like the function Named.
+func (r Reading) Named() (Location, error) {
+	if r.err != nil {
+		return Location{}, r.err
 	}
-	return Location{submission.Found{Package: submission.At(files, folder)}, o}, nil
+	return Location{submission.Found{Package: submission.At(r.files, r.folder)}, r.origin}, nil
 }
 
 // open returns the files around a user's argument, and the folder among them that it names.
-func open(at string) (o origin, files fs.FS, folder string, err error) {
+func open(at string, from *disk) (o origin, files fs.FS, folder string, err error) {
 	// A shell does not expand the tilde in -from=~/src.
 	if rest, ok := strings.CutPrefix(at, "~"); ok && (rest == "" || os.IsPathSeparator(rest[0])) {
 		if home, err := os.UserHomeDir(); err == nil {
@@ -68,7 +101,7 @@ func open(at string) (o origin, files fs.FS, folder string, err error) {
 	info, err := os.Stat(at)
 	if err != nil && isLink(at) {
 		inside := folderAfterLink.FindString(at)
-		o = origin{strings.TrimSuffix(at, inside), true}
+		o = origin{top: strings.TrimSuffix(at, inside), isPacked: true}
 		return o.unpack([]byte(o.top), strings.TrimPrefix(inside, "/"))
 	}
 	absolute, noDir := filepath.Abs(at)
@@ -76,9 +109,9 @@ func open(at string) (o origin, files fs.FS, folder string, err error) {
 	case noDir != nil:
 		return o, nil, "", noDir
 	case err == nil && info.IsDir():
-		return openFolder(absolute)
+		return openFolder(absolute, from)
 	case err == nil && filepath.Ext(at) == ".go":
-		return openFolder(filepath.Dir(absolute))
+		return openFolder(filepath.Dir(absolute), from)
 	}
 	archive, inside := inArchive(absolute)
 	if archive == "" {
@@ -92,7 +125,7 @@ func open(at string) (o origin, files fs.FS, folder string, err error) {
 	if err != nil {
 		return o, nil, "", err
 	}
-	return origin{archive, true}.unpack(content, inside)
+	return origin{top: archive, isPacked: true}.unpack(content, inside)
 }
 
 func isLink(at string) bool { return input.FindLink(at, "work").Field("work") != "" }
@@ -123,24 +156,25 @@ func (o origin) unpack(content []byte, inside string) (origin, fs.FS, string, er
 
 // openFolder opens the whole disk around a folder, because the folder's checkout may begin anywhere above it. If the
 // folder lacks a package that it imports, and is a symbolic link into a checkout, it opens the link's target instead.
-func openFolder(dir string) (o origin, files fs.FS, folder string, err error) {
-	o, files, folder = diskAround(dir)
+func openFolder(dir string, from *disk) (o origin, files fs.FS, folder string, err error) {
+	o, files, folder = diskAround(dir, from)
 	target, err := filepath.EvalSymlinks(dir)
 	if err != nil || target == dir || submission.At(files, folder).IsComplete() {
 		return o, files, folder, nil
 	}
-	if o, files, folder := diskAround(target); submission.At(files, folder).Root != folder {
+	if o, files, folder := diskAround(target, from); submission.At(files, folder).Root != folder {
 		return o, files, folder, nil
 	}
 	return o, files, folder, nil
 }
 
-func diskAround(dir string) (o origin, files fs.FS, folder string) {
+func diskAround(dir string, from *disk) (o origin, files fs.FS, folder string) {
 	// An fs.FS accepts only paths in UTF-8, so it begins below a folder with a name in another encoding.
 	for o.top, folder = dir, "."; o.top != filepath.Dir(o.top) && fs.ValidPath(filepath.Base(o.top)); {
 		o.top, folder = filepath.Dir(o.top), path.Join(filepath.Base(o.top), folder)
 	}
-	return o, os.DirFS(o.top), folder
+	o.disk = from
+	return o, from.below(o.top), folder
 }
 
 // Path returns the argument for Locate that names one of the opened folders.

@@ -17,8 +17,11 @@ import (
 // Open opens a student's Raft or service: a package in a module of `tabraft lab new`, a package in a course's checkout
 // of any year, an archive or a link (submission.Unpack). If the go command cannot build it in place, Open imports it
 // into a temporary module, which Close deletes.
-func Open(ctx context.Context, at string) (*Package, error) {
-	l, err := Locate(at)
+func Open(ctx context.Context, at string) (*Package, error) { return read(at, nil).Open(ctx) }
+
+// Open is like the function Open.
+func (r Reading) Open(ctx context.Context) (*Package, error) {
+	l, err := r.Locate()
 	if err != nil {
 		return nil, err
 	}

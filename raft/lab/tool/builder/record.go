@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"os"
 	"path"
 	"strings"
 	"sync"
@@ -160,7 +159,7 @@ func (p *Package) BuildRecorded(ctx context.Context, out string) error {
 		return errors.New("the service runs on the textbook Raft")
 	}
 	overlay := map[string]string{}
-	module := os.DirFS(p.Root)
+	module := p.files()
 	err := fs.WalkDir(module, ".", func(folder string, d fs.DirEntry, err error) error {
 		if err != nil || !d.IsDir() {
 			return err

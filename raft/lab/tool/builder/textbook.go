@@ -8,7 +8,6 @@ import (
 	"go/parser"
 	"go/token"
 	"io/fs"
-	"os"
 	"path"
 	"reflect"
 	"slices"
@@ -28,7 +27,7 @@ var ErrNoRaftBelow = errors.New("there is no Raft below it")
 
 // RaftBelow returns the folder of the Raft below a service, or "" if there is none.
 func (p *Package) RaftBelow() string {
-	_, raft := submission.PartsOf(os.DirFS(p.Root), p.folder())
+	_, raft := submission.PartsOf(p.files(), p.folder())
 	return raft
 }
 
@@ -56,7 +55,7 @@ func (p *Package) buildOnTextbook(ctx context.Context, out string) error {
 		return err
 	}
 	overlay := map[string]string{}
-	own, _ := fs.Glob(os.DirFS(p.Root), path.Join(below, "*.go")) // the pattern is valid
+	own, _ := fs.Glob(p.files(), path.Join(below, "*.go")) // the pattern is valid
 	for _, name := range own {
 		overlay[name] = ""
 	}
@@ -132,7 +131,7 @@ func (p *Package) apiEdits() []edit {
 		if d.Folder == "" || path.Base(d.Path) != "raftapi" {
 			continue
 		}
-		added := slices.DeleteFunc(applyMsgFields(parseFolder(os.DirFS(p.Root), d.Folder)), func(name string) bool {
+		added := slices.DeleteFunc(applyMsgFields(parseFolder(p.files(), d.Folder)), func(name string) bool {
 			_, known := ofLab.FieldByName(name)
 			return known
 		})
@@ -171,7 +170,7 @@ func usesName(service submission.Package, raft, name string) bool {
 }
 
 // inModule returns the package as it is in the module in which it is built.
-func (p *Package) inModule() submission.Package { return submission.At(os.DirFS(p.Root), p.folder()) }
+func (p *Package) inModule() submission.Package { return submission.At(p.files(), p.folder()) }
 
 // parseFolder returns the compiled files in a folder. The compiler reports their errors.
 func parseFolder(module fs.FS, folder string) (files []*ast.File) {
