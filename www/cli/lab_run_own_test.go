@@ -39,8 +39,8 @@ func TestLabRunUsesTheCheckoutsOwnTests(t *testing.T) {
 	}
 }
 
-func TestLabRunShowsTheLineWhoseDelayFailsATest(t *testing.T) {
-	tier.Lab(t)
+// withPromptTest returns the sample course with a test that fails whenever GetState is delayed.
+func withPromptTest(t *testing.T) sample.Files {
 	files := sample.Checkout(t, "../..", "")
 	files["src/raft/course_test.go"] += `func TestPrompt(t *testing.T) {
 	rf := begin(t, "").leader()
@@ -52,7 +52,12 @@ func TestLabRunShowsTheLineWhoseDelayFailsATest(t *testing.T) {
 		}
 	}
 }`
-	status, out, errs := lab(t, "run", "-seed", "3000001", "-run", "Prompt", files.Write(t))
+	return files
+}
+
+func TestLabRunShowsTheLineWhoseDelayFailsATest(t *testing.T) {
+	tier.Lab(t)
+	status, out, errs := lab(t, "run", "-seed", "3000001", "-run", "Prompt", withPromptTest(t).Write(t))
 	for _, want := range []string{"one line was delayed", "from a recorded replay", "10 ms late at raft.go:",
 		"in (*Raft).GetState\n"} {
 		if status != exitFailed || !strings.Contains(out+errs, want) {

@@ -54,7 +54,7 @@ func (f *raceFallback) buildOwn(ctx context.Context, p *checkout.Package, ordina
 		return
 	}
 	program := &checkout.Program{Path: toolchain.Executable("", ordinary.Path+"-races"), Dir: ordinary.Dir,
-		Real: ordinary.Real}
+		Real: ordinary.Real, Extra: true}
 	if !f.built(p.BuildForRaces(ctx, "", program.Path)) {
 		return
 	}

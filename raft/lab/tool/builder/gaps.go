@@ -34,7 +34,8 @@ func (p *Package) FirstWrongGap(ctx context.Context, program string) string {
 		return ""
 	}
 	var answers []gapcases.Answers
-	err := (&Process{Path: program}).Run(ctx, runner.Request{AllGaps: true}, func(_ string, value []byte) error {
+	process := &Process{Path: program, Extra: true}
+	err := process.Run(ctx, runner.Request{AllGaps: true}, func(_ string, value []byte) error {
 		answers = nil
 		return json.Unmarshal(value, &answers)
 	})

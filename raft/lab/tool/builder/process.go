@@ -37,6 +37,9 @@ type Process struct {
 	Path string
 	Dir  string   // the working directory; empty for the current one
 	Env  []string // additional environment variables
+	// Extra is set for a run that the student has not asked for. It is made in a temporary copy of Dir, so that it
+	// neither leaves nor overwrites a file.
+	Extra bool
 	// Stalled, if not nil, gets the text of a runner.StallEvent.
 	Stalled func(text string)
 
@@ -48,17 +51,24 @@ type Process struct {
 // Run starts the program with a request, passes each event to handle, and waits for the program to exit. It returns an
 // error if the program refuses the request, but not if it crashes.
 func (p *Process) Run(ctx context.Context, r runner.Request, handle func(kind string, value []byte) error) error {
+	c, token := exec.CommandContext(ctx, p.Path), rand.Text()
+	c.Dir, c.Stdout, c.Stderr = p.Dir, &p.Stdout, &p.Stderr
+	if p.Extra {
+		remove, err := moveToScratch(c)
+		if err != nil {
+			return err
+		}
+		defer remove()
+	}
+	c.Env = append(c.Environ(), "GORACE=halt_on_error=1") // exit at the first data race, to attribute it to its run
+	c.Env = append(c.Env, p.Env...)
 	events, w, err := os.Pipe()
 	if err != nil {
 		return err
 	}
 	defer events.Close()
-	c, token := exec.CommandContext(ctx, p.Path), rand.Text()
 	r.Events, r.Stalls = inherit(c, w), p.Stalled != nil
 	request, err := json.Marshal(r)
-	c.Dir, c.Stdout, c.Stderr = p.Dir, &p.Stdout, &p.Stderr
-	c.Env = append(c.Environ(), "GORACE=halt_on_error=1") // exit at the first data race, to attribute it to its run
-	c.Env = append(c.Env, p.Env...)
 	c.Stdin = strings.NewReader(fmt.Sprintf("%s\n%s\n", token, request))
 	if err == nil {
 		err = c.Start()

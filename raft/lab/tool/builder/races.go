@@ -21,7 +21,7 @@ type RaceCheck func(ctx context.Context, test suite.Case, seed uint64) (Result, 
 // RaceCheckIn returns the RaceCheck for a program from BuildForRaces.
 func RaceCheckIn(program string, real bool) RaceCheck {
 	return func(ctx context.Context, test suite.Case, seed uint64) (Result, error) {
-		return runProgram(ctx, &Process{Path: program}, real, task{test, seed, suite.CourseOnly})
+		return runProgram(ctx, &Process{Path: program, Extra: true}, real, task{test, seed, suite.CourseOnly})
 	}
 }
 

@@ -149,7 +149,7 @@ func ReplayIn(program func() (string, error), mode suite.Mode) Replay {
 		ctx, cancel := context.WithTimeout(ctx, ReplayLimit)
 		defer cancel()
 		request := runner.Request{Test: test, Seed: seed, Mode: mode, Record: true, Until: until}
-		return runRequest(ctx, &Process{Path: path}, request, suite.Case{Name: test})
+		return runRequest(ctx, &Process{Path: path, Extra: true}, request, suite.Case{Name: test})
 	}
 }
 

@@ -68,7 +68,7 @@ func (r *Report) Aim(ctx context.Context, program string) {
 				test = suite.Cases()[0] // any Raft test runs the same aimed steps, except for the restarts
 			}
 			// If the run cannot be made, no harm is recorded.
-			y, _ := runProgram(ctx, &Process{Path: program}, false, task{test, x.Seed, suite.Aimed})
+			y, _ := runProgram(ctx, &Process{Path: program, Extra: true}, false, task{test, x.Seed, suite.Aimed})
 			aimed[rule] = y.Result
 		}
 		x.Beyond.TakeHarm(aimed[rule])

@@ -35,6 +35,8 @@ type Options struct {
 	// Judge lets the course's steps run to their end, and reports the lab's findings separately: see suite.Judge. If
 	// Judge is false, the first finding fails a run.
 	Judge bool
+	// Extra is set if the student has not asked for these runs: see Process.Extra.
+	Extra bool
 	// Once, if not nil, performs each run in place of the test program. stalled is for Process.Stalled.
 	Once func(ctx context.Context, test suite.Case, seed uint64, stalled func(text string)) (Result, error)
 	// RaceCheck, if not nil, repeats each run that passes.
@@ -219,7 +221,7 @@ func (o Options) runTask(ctx context.Context, program string, t task, stalled fu
 	if o.Once != nil {
 		return o.Once(ctx, t.test, t.seed, stalled)
 	}
-	r, err := runProgram(ctx, &Process{Path: program, Stalled: stalled}, o.Real, t)
+	r, err := runProgram(ctx, &Process{Path: program, Extra: o.Extra, Stalled: stalled}, o.Real, t)
 	if err != nil || !o.Judge {
 		return r, err
 	}
@@ -227,7 +229,7 @@ func (o Options) runTask(ctx context.Context, program string, t task, stalled fu
 		stalled("is repeated without the lab's extra steps; known so far: " + r.Failure.Diagnosis.Text)
 	}
 	return Judge(r, func(mode suite.Mode) (Result, error) {
-		return runProgram(ctx, &Process{Path: program}, o.Real, task{t.test, t.seed, mode})
+		return runProgram(ctx, &Process{Path: program, Extra: true}, o.Real, task{t.test, t.seed, mode})
 	})
 }
 

@@ -23,6 +23,9 @@ type Program struct {
 	Env []string
 	// Real makes all runs use real time.
 	Real bool
+	// Extra is set if the student has not asked for any of the runs: see builder.Process. A replay or an experiment is
+	// always extra.
+	Extra bool
 
 	needsRealTime atomic.Bool // virtual time stopped in a run, so later runs use real time
 }
@@ -62,6 +65,7 @@ type execution struct {
 func (p *Program) execute(ctx context.Context, request runner.Request, stalled func(string)) (e execution, err error) {
 	var r builder.Result
 	process, began := &builder.Process{Path: p.Path, Dir: p.Dir, Env: p.Env, Stalled: stalled}, time.Now()
+	process.Extra = p.Extra || request.Record || request.Experiment != nil
 	err = process.Run(ctx, request, func(kind string, value []byte) error {
 		if kind == runner.SitesEvent {
 			return json.Unmarshal(value, &e.sites)
