@@ -72,12 +72,14 @@ func labRun(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		"also exit with status 1 if the lab finds something beyond the course's tests")
 	flags.BoolVar(&o.onTextbook, "textbook", false, "run a service on the textbook Raft instead of yours")
 	flags.BoolVar(&o.asJSON, "json", false, "print one JSON value with all results, for graders")
-	flags.BoolVar(&o.verbose, "v", false, "add the diagram, stacks, output and other findings to the report")
+	flags.BoolVar(&o.verbose, "v", false,
+		"add the diagram, stacks and other findings to the report, and write the run's output to a file")
 	dir := ""
 	if status, ok := parseFlags(flags, args, &dir, stdout, stderr); !ok {
 		return status
 	}
 	o.race = o.race || slices.Contains(strings.Fields(os.Getenv("GOFLAGS")), "-race")
+	o.KeepOutput = o.verbose && !o.asJSON
 	passed, err := o.run(ctx, dir, stdout, stderr)
 	switch {
 	case err != nil:
@@ -238,8 +240,8 @@ func (o *labRunOptions) runBuiltin(
 	if err != nil {
 		return nil, p.Attribute(ctx, err)
 	}
-	o.recorded = builtinReplay(ctx, p, temp)
-	o.fallback.buildBuiltin(ctx, p, temp)
+	o.recorded = o.builtinReplay(ctx, p, temp)
+	o.fallback.buildBuiltin(ctx, p, temp, o.Options)
 	report, err := o.test(ctx, program, stdout, stderr)
 	if err != nil {
 		return nil, p.Attribute(ctx, err)

@@ -81,7 +81,8 @@ func (o *labRunOptions) buildOwn(ctx context.Context, temp string, stderr io.Wri
 		if len(tests) == 0 {
 			continue
 		}
-		program := &checkout.Program{Path: toolchain.Executable(temp, "tests"+strconv.Itoa(i)), Dir: temp, Real: o.Real}
+		program := &checkout.Program{Path: toolchain.Executable(temp, "tests"+strconv.Itoa(i)), Dir: temp}
+		program.Real, program.KeepOutput = o.Real, o.KeepOutput
 		if root != "" {
 			program.Dir = filepath.Join(root, filepath.FromSlash(p.Folder))
 		}
@@ -206,7 +207,7 @@ func (o *labRunOptions) compareWithBuiltin(
 		alike, err = builder.FailAlike(ctx, program, failed, o.Options)
 	}
 	if alike != nil && wantsLine && !o.race {
-		printAlike(out, builtinReplay(ctx, p, temp).Record(ctx, *alike), failed, again)
+		printAlike(out, o.builtinReplay(ctx, p, temp).Record(ctx, *alike), failed, again)
 	}
 	if alike != nil && wantsBlame {
 		blame, err = p.Blame(ctx, program, *alike, o.Options)

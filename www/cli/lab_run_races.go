@@ -38,13 +38,13 @@ func newRaceFallback(ctx context.Context, temp string, log io.Writer) *raceFallb
 }
 
 // buildBuiltin builds the second program for the lab's own tests.
-func (f *raceFallback) buildBuiltin(ctx context.Context, p *builder.Package, temp string) {
+func (f *raceFallback) buildBuiltin(ctx context.Context, p *builder.Package, temp string, o builder.Options) {
 	if f == nil {
 		return
 	}
 	program := toolchain.Executable(temp, "races")
 	if f.built(p.BuildForRaces(ctx, program)) {
-		f.checks[""] = builder.RaceCheckIn(program, p.Real)
+		f.checks[""] = builder.RaceCheckIn(program, o)
 	}
 }
 
@@ -53,8 +53,7 @@ func (f *raceFallback) buildOwn(ctx context.Context, p *checkout.Package, ordina
 	if f == nil {
 		return
 	}
-	program := &checkout.Program{Path: toolchain.Executable("", ordinary.Path+"-races"), Dir: ordinary.Dir,
-		Real: ordinary.Real, Extra: true}
+	program := ordinary.Variant("-races")
 	if !f.built(p.BuildForRaces(ctx, "", program.Path)) {
 		return
 	}

@@ -5,8 +5,10 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"sync"
 	"time"
@@ -48,6 +50,9 @@ func (o *labRunOptions) explain(ctx context.Context, report *builder.Report, dir
 		fmt.Fprint(stdout, r.Details())
 	}
 	fmt.Fprint(stdout, r.Report(o.Replay(r.Result)))
+	if r.WholeOutput != "" {
+		fmt.Fprintf(stdout, "  Output:   %s\n", saveOutput(r))
+	}
 	isUnwritten := r.Failure != nil && r.Failure.NotYet != nil
 	if o.canFindFault(ctx, run) && !isUnwritten {
 		wantsLine := !cmp.Or(r.Failure, r.Beyond).HasLines()
@@ -70,6 +75,19 @@ func (o *labRunOptions) explain(ctx context.Context, report *builder.Report, dir
 		fmt.Fprint(stdout, " For a debugger: ", shell.Line("tabraft", "lab", "serve", dir))
 	}
 	fmt.Fprintln(stdout)
+}
+
+// saveOutput writes all that a run has printed to a new file in the temporary folder, and returns a line about that.
+func saveOutput(r builder.Result) string {
+	file, err := os.CreateTemp("", fmt.Sprintf("tabraft-%s-%d-*.log", r.Test, r.Seed))
+	if err == nil {
+		_, err = file.WriteString(r.WholeOutput)
+		err = errors.Join(err, file.Close())
+	}
+	if err != nil {
+		return fmt.Sprintf("could not be saved: %v", err)
+	}
+	return fmt.Sprintf("what this run printed, up to %d MiB, is in %s", builder.MaxWholeOutput>>20, file.Name())
 }
 
 // knownSoFar returns a clause with a failure's diagnosis, or "" if it has none.
@@ -113,8 +131,8 @@ func (o *labRunOptions) blameField(r builder.Result) {
 }
 
 // builtinReplay returns the Replay for the lab's own tests.
-func builtinReplay(ctx context.Context, p *builder.Package, temp string) builder.Replay {
-	return builder.ReplayIn(func() (string, error) {
+func (o *labRunOptions) builtinReplay(ctx context.Context, p *builder.Package, temp string) builder.Replay {
+	return o.ReplayIn(func() (string, error) {
 		program := toolchain.Executable(temp, "recorded")
 		return program, p.BuildRecorded(ctx, program)
 	}, suite.Complete)
@@ -122,7 +140,7 @@ func builtinReplay(ctx context.Context, p *builder.Package, temp string) builder
 
 // ownReplay returns the Replay for the tests of a checkout's package. plain is the test program without recording.
 func ownReplay(ctx context.Context, p *checkout.Package, plain *checkout.Program) builder.Replay {
-	program := &checkout.Program{Path: toolchain.Executable("", plain.Path+"-recorded"), Dir: plain.Dir}
+	program := plain.Variant("-recorded")
 	build := sync.OnceValue(func() error {
 		recorded := *p
 		recorded.Recorded = true

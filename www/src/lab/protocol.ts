@@ -38,6 +38,7 @@ export interface RunRequest {
   until?: number;
   races?: boolean;
   stalls?: boolean;
+  wholeOutput?: boolean;
   original?: Failure;
   experiment?: Experiment;
   replay?: string;

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"tabraft/raft/lab/harness/disclosure"
 	"tabraft/raft/lab/harness/rules"
 )
 
@@ -53,6 +54,9 @@ func (r *Run) Written(f *os.File, b []byte) bool {
 		}
 	case byTester:
 		o.tester, o.last, o.lastTester, o.continuation = keep(o.tester, text), text, text, ""
+	case byStudent && r.WholeOutput && r.Disclosure.Has(disclosure.Everything):
+		o.direct.Write(b) // a native run keeps its core meanwhile, and the host reads whatever is written
+		o.last = text
 	case byStudent:
 		o.student, o.last = keep(o.student, text), text
 	}

@@ -34,6 +34,9 @@ type Request struct {
 	Races bool `json:"races,omitempty"`
 	// Stalls asks a native program for a StallEvent.
 	Stalls bool `json:"stalls,omitempty"`
+	// WholeOutput makes a course's own test write the student's output at once, and not only its end when the run is
+	// over. Like Record, it has no effect if any details are withheld.
+	WholeOutput bool `json:"wholeOutput,omitempty"`
 	// Original is the failure of that run, if it had one: see suite.Result.CompareWithRun.
 	Original *suite.Failure `json:"original,omitempty"`
 	// Experiment replaces the seed's delays, in a course's own test. The program then also emits a SitesEvent.

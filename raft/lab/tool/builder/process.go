@@ -22,8 +22,12 @@ import (
 )
 
 const (
-	// maxOutput is how many of the most recent bytes a Tail always keeps.
-	maxOutput = 64 << 10
+	// maxOutput is the size up to which a Tail keeps all bytes, unless it has a limit of its own.
+	maxOutput = 128 << 10
+	// MaxWholeOutput is the size up to which Result.WholeOutput is complete. Of more, it has at least half as much.
+	MaxWholeOutput = 32 << 20
+	// maxCrashReport is how many bytes a Tail keeps of the beginning of a crash report.
+	maxCrashReport = 16 << 10
 	// maxEvent is the maximum length of an event, in bytes.
 	maxEvent = 64 << 20
 	// shownLines is the maximum number of lines of a student's output in a report.
@@ -40,6 +44,8 @@ type Process struct {
 	// Extra is set for a run that the student has not asked for. It is made in a temporary copy of Dir, so that it
 	// neither leaves nor overwrites a file.
 	Extra bool
+	// KeepOutput asks for Result.WholeOutput. Stderr then gets both streams, so that their lines stay in order.
+	KeepOutput bool
 	// Stalled, if not nil, gets the text of a runner.StallEvent.
 	Stalled func(text string)
 
@@ -53,6 +59,9 @@ type Process struct {
 func (p *Process) Run(ctx context.Context, r runner.Request, handle func(kind string, value []byte) error) error {
 	c, token := exec.CommandContext(ctx, p.Path), rand.Text()
 	c.Dir, c.Stdout, c.Stderr = p.Dir, &p.Stdout, &p.Stderr
+	if p.KeepOutput {
+		c.Stdout, p.Stderr.limit, r.WholeOutput = c.Stderr, MaxWholeOutput, true
+	}
 	if p.Extra {
 		remove, err := moveToScratch(c)
 		if err != nil {
@@ -123,10 +132,18 @@ func (p *Process) dispatch(kind string, value []byte, handle func(kind string, v
 // Output returns the last lines that the program has printed so far.
 func (p *Process) Output() string { return LastLines(p.Stdout.String() + p.Stderr.String()) }
 
+// WholeOutput returns the value for Result.WholeOutput.
+func (p *Process) WholeOutput() string {
+	if !p.KeepOutput {
+		return ""
+	}
+	return p.Stderr.String()
+}
+
 // Crash returns the result for a test run during which the program exited. finding is as for suite.Crashed.
 func (p *Process) Crash(test string, seed uint64, finding *suite.Failure) Result {
 	r, printed := suite.Crashed(test, seed, cmp.Or(p.Stderr.String(), p.status), finding)
-	return Result{Result: r, Output: LastLines(p.Stdout.String() + printed)}
+	return Result{Result: r, Output: LastLines(p.Stdout.String() + printed), WholeOutput: p.WholeOutput()}
 }
 
 // CrashResult is like Process.Crash, for a program in a sandbox.
@@ -135,11 +152,11 @@ func CrashResult(test string, seed uint64, stderr, stdout string) Result {
 	return Result{Result: r, Output: LastLines(stdout + printed)}
 }
 
-// LastLines returns the end of a student's output.
+// LastLines returns the end of a student's output. It does not count the other lines, because s may lack some.
 func LastLines(s string) string {
 	lines := strings.SplitAfter(s, "\n")
 	if n := len(lines) - shownLines; n > 0 {
-		return fmt.Sprintf("(%d lines before these are left out)\n%s", n, strings.Join(lines[n:], ""))
+		return "(earlier lines are left out)\n" + strings.Join(lines[n:], "")
 	}
 	return s
 }
@@ -149,6 +166,7 @@ type Tail struct {
 	mu      sync.Mutex
 	buf     []byte
 	dropped int // the number of lines dropped
+	limit   int // the size at which the older half is dropped, or 0 for maxOutput
 }
 
 var crashStart = regexp.MustCompile(`(?m)^(panic|fatal error): `)
@@ -157,14 +175,14 @@ func (t *Tail) Write(p []byte) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.buf = append(t.buf, p...)
-	if len(t.buf) > 2*maxOutput {
-		cut := len(t.buf) - maxOutput
+	if limit := cmp.Or(t.limit, maxOutput); len(t.buf) > limit {
+		cut := len(t.buf) - limit/2
 		if i := bytes.IndexByte(t.buf[cut:], '\n'); i >= 0 {
 			cut += i + 1
 		}
 		var crash []byte // keep a crash report's beginning, which has the cause; thousands of stacks may follow
 		if at := crashStart.FindIndex(t.buf[:cut]); at != nil {
-			crash = t.buf[at[0]:min(cut, at[0]+maxOutput/4)]
+			crash = t.buf[at[0]:min(cut, at[0]+maxCrashReport)]
 			crash = crash[:bytes.LastIndexByte(crash, '\n')+1]
 		}
 		t.dropped += bytes.Count(t.buf[:cut], []byte("\n")) - bytes.Count(crash, []byte("\n"))

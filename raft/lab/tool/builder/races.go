@@ -18,10 +18,11 @@ import (
 // race, but no other result of it counts.
 type RaceCheck func(ctx context.Context, test suite.Case, seed uint64) (Result, error)
 
-// RaceCheckIn returns the RaceCheck for a program from BuildForRaces.
-func RaceCheckIn(program string, real bool) RaceCheck {
+// RaceCheckIn returns the RaceCheck for a program from BuildForRaces. o has the settings of the ordinary runs.
+func RaceCheckIn(program string, o Options) RaceCheck {
 	return func(ctx context.Context, test suite.Case, seed uint64) (Result, error) {
-		return runProgram(ctx, &Process{Path: program, Extra: true}, real, task{test, seed, suite.CourseOnly})
+		process := &Process{Path: program, Extra: true, KeepOutput: o.KeepOutput}
+		return runProgram(ctx, process, o.Real, task{test, seed, suite.CourseOnly})
 	}
 }
 

@@ -140,6 +140,11 @@ func spinError(loop *rules.Code) error {
 // ReplayIn returns a Replay for the lab's own tests. The function program returns the path of the instrumented program,
 // and is called only once, before the first replay. mode is the mode of the original runs.
 func ReplayIn(program func() (string, error), mode suite.Mode) Replay {
+	return Options{}.ReplayIn(program, mode)
+}
+
+// ReplayIn is like the function ReplayIn, for replays that follow KeepOutput.
+func (o Options) ReplayIn(program func() (string, error), mode suite.Mode) Replay {
 	program = sync.OnceValues(program)
 	return func(ctx context.Context, test string, seed uint64, until time.Duration) (r Result, err error) {
 		path, err := program()
@@ -149,7 +154,7 @@ func ReplayIn(program func() (string, error), mode suite.Mode) Replay {
 		ctx, cancel := context.WithTimeout(ctx, ReplayLimit)
 		defer cancel()
 		request := runner.Request{Test: test, Seed: seed, Mode: mode, Record: true, Until: until}
-		return runRequest(ctx, &Process{Path: path, Extra: true}, request, suite.Case{Name: test})
+		return runRequest(ctx, &Process{Path: path, Extra: true, KeepOutput: o.KeepOutput}, request, suite.Case{Name: test})
 	}
 }
 

@@ -75,6 +75,27 @@ func (r *Report) Aim(ctx context.Context, program string) {
 	}
 }
 
+// add adds a result. Only the run that is shown keeps its whole output, because thousands of runs can fail.
+func (r *Report) add(result Result) {
+	r.Results = append(r.Results, result)
+	if result.WholeOutput == "" {
+		return
+	}
+	candidates := Report{cases: r.cases}
+	for _, x := range r.Results {
+		if x.WholeOutput != "" {
+			candidates.Results = append(candidates.Results, x)
+		}
+	}
+	candidates.sort()
+	shown := candidates.Shown()
+	for i := range r.Results {
+		if x := &r.Results[i]; shown == nil || x.Test != shown.Test || x.Seed != shown.Seed {
+			x.WholeOutput = ""
+		}
+	}
+}
+
 // sort puts the results in the course's order of tests, and the results of a test in the order of
 // seeds.
 func (r *Report) sort() {

@@ -26,3 +26,18 @@ func TestSummaryAndReportStateEachRuleAndHarmOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheShownRunKeepsItsWholeOutput(t *testing.T) {
+	report := Report{cases: suite.Cases()}
+	first, second := report.cases[0].ID(), report.cases[1].ID()
+	for seed, test := range []string{second, first, first, first, second} {
+		failure := &suite.Failure{At: []float64{1, 5, 2, 3, 1}[seed]}
+		report.add(Result{Result: suite.Result{Test: test, Seed: uint64(seed), Failure: failure}, WholeOutput: "text"})
+	}
+	report.sort()
+	for _, r := range report.Results {
+		if isShown := r.Seed == report.Shown().Seed; isShown != (r.WholeOutput != "") {
+			t.Errorf("seed %d has the output %q", r.Seed, r.WholeOutput)
+		}
+	}
+}

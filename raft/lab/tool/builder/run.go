@@ -37,6 +37,8 @@ type Options struct {
 	Judge bool
 	// Extra is set if the student has not asked for these runs: see Process.Extra.
 	Extra bool
+	// KeepOutput gives the run that the report shows its Result.WholeOutput.
+	KeepOutput bool
 	// Once, if not nil, performs each run in place of the test program. stalled is for Process.Stalled.
 	Once func(ctx context.Context, test suite.Case, seed uint64, stalled func(text string)) (Result, error)
 	// RaceCheck, if not nil, repeats each run that passes.
@@ -62,6 +64,8 @@ type Result struct {
 	suite.Result
 	// Output is the end of the process's output. It is kept only for failures.
 	Output string `json:"output,omitempty"`
+	// WholeOutput is all that a run with a failure or a finding has printed, if that was asked for. See MaxWholeOutput.
+	WholeOutput string `json:"-"`
 	// Function is the name of the test function in a checkout. RealTime is set if that test ran in real time.
 	Function string `json:"function,omitempty"`
 	RealTime bool   `json:"realTime,omitempty"`
@@ -103,7 +107,7 @@ func Run(ctx context.Context, program string, o Options) (*Report, error) {
 		}
 		r.Year = o.Year
 		o.locateLoop(r.Failure)
-		report.Results = append(report.Results, r)
+		report.add(r)
 		if o.Done != nil {
 			o.Done(r.Result, len(report.Results), report.Of)
 		}
@@ -221,7 +225,8 @@ func (o Options) runTask(ctx context.Context, program string, t task, stalled fu
 	if o.Once != nil {
 		return o.Once(ctx, t.test, t.seed, stalled)
 	}
-	r, err := runProgram(ctx, &Process{Path: program, Extra: o.Extra, Stalled: stalled}, o.Real, t)
+	first := &Process{Path: program, Extra: o.Extra, KeepOutput: o.KeepOutput, Stalled: stalled}
+	r, err := runProgram(ctx, first, o.Real, t)
 	if err != nil || !o.Judge {
 		return r, err
 	}
@@ -229,7 +234,8 @@ func (o Options) runTask(ctx context.Context, program string, t task, stalled fu
 		stalled("is repeated without the lab's extra steps; known so far: " + r.Failure.Diagnosis.Text)
 	}
 	return Judge(r, func(mode suite.Mode) (Result, error) {
-		return runProgram(ctx, &Process{Path: program, Extra: true}, o.Real, task{t.test, t.seed, mode})
+		next := &Process{Path: program, Extra: true, KeepOutput: o.KeepOutput}
+		return runProgram(ctx, next, o.Real, task{t.test, t.seed, mode})
 	})
 }
 
@@ -243,7 +249,7 @@ func Judge(first Result, again func(suite.Mode) (Result, error)) (r Result, err 
 	r.Result, err = suite.Judge(first.Result, func(mode suite.Mode) (suite.Result, error) {
 		other, err := again(mode)
 		if mode == suite.CourseOnly && other.Verdict != suite.Passed {
-			r.Output = other.Output
+			r.Output, r.WholeOutput = other.Output, other.WholeOutput
 		}
 		return other.Result, err
 	})
@@ -270,6 +276,9 @@ func runRequest(ctx context.Context, p *Process, request runner.Request, test su
 		}
 		return nil
 	})
+	if r.Failure != nil || r.Beyond != nil {
+		r.WholeOutput = p.WholeOutput()
+	}
 	if err != nil || r.Verdict == suite.Passed {
 		return r, err
 	}

@@ -12,6 +12,7 @@ import (
 	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
+	"tabraft/raft/lab/tool/toolchain"
 )
 
 // A Program is a test binary that Build has compiled for this computer.
@@ -23,9 +24,11 @@ type Program struct {
 	Env []string
 	// Real makes all runs use real time.
 	Real bool
-	// Extra is set if the student has not asked for any of the runs: see builder.Process. A replay or an experiment is
-	// always extra.
+	// Extra is set if the student has not asked for any of the runs: see builder.Process. An experiment is always
+	// extra.
 	Extra bool
+	// KeepOutput is as for builder.Process.
+	KeepOutput bool
 
 	needsRealTime atomic.Bool // virtual time stopped in a run, so later runs use real time
 }
@@ -55,6 +58,13 @@ func (p *Program) Watch(ctx context.Context, test string, seed uint64, stalled f
 	return r.Result, err
 }
 
+// Variant returns a program with the same settings for extra runs, whose path has a suffix.
+func (p *Program) Variant(suffix string) *Program {
+	return &Program{
+		Path: toolchain.Executable("", p.Path+suffix), Dir: p.Dir, Real: p.Real, Extra: true, KeepOutput: p.KeepOutput,
+	}
+}
+
 // An execution is the result of a process.
 type execution struct {
 	builder.Result
@@ -65,7 +75,8 @@ type execution struct {
 func (p *Program) execute(ctx context.Context, request runner.Request, stalled func(string)) (e execution, err error) {
 	var r builder.Result
 	process, began := &builder.Process{Path: p.Path, Dir: p.Dir, Env: p.Env, Stalled: stalled}, time.Now()
-	process.Extra = p.Extra || request.Record || request.Experiment != nil
+	process.Extra = p.Extra || request.Experiment != nil
+	process.KeepOutput = p.KeepOutput && request.Experiment == nil
 	err = process.Run(ctx, request, func(kind string, value []byte) error {
 		if kind == runner.SitesEvent {
 			return json.Unmarshal(value, &e.sites)
@@ -80,6 +91,9 @@ func (p *Program) execute(ctx context.Context, request runner.Request, stalled f
 		}
 	} else if r.Verdict != suite.Passed {
 		r.Output = process.Output()
+	}
+	if r.Failure != nil || r.Beyond != nil {
+		r.WholeOutput = process.WholeOutput()
 	}
 	r.RealSeconds, r.RealTime = time.Since(began).Seconds(), request.Real
 	e.Result, e.cpu = r, process.CPU
