@@ -82,7 +82,7 @@ func (o *labRunOptions) buildOwn(ctx context.Context, temp string, stderr io.Wri
 			continue
 		}
 		program := &checkout.Program{Path: toolchain.Executable(temp, "tests"+strconv.Itoa(i)), Dir: temp}
-		program.Real, program.KeepOutput = o.Real, o.KeepOutput
+		program.Tester, program.Real, program.KeepOutput = p.TesterInStacks(), o.Real, o.KeepOutput
 		if root != "" {
 			program.Dir = filepath.Join(root, filepath.FromSlash(p.Folder))
 		}

@@ -12,7 +12,10 @@ const (
 // Crashed returns the result of a run during which the program exited, by a panic, a data race, log.Fatal or os.Exit.
 // finding is the finding that the run had reported before, or nil. printed is the part of stderr that is ordinary
 // output. Like any result, this one may need Judge.
-func Crashed(test string, seed uint64, stderr string, finding *Failure) (r Result, printed string) {
+//
+// tester names the files of a course's own tester, as stack traces do. Only the test program knows them otherwise: see
+// rules.SetTesterFiles.
+func Crashed(test string, seed uint64, stderr string, finding *Failure, tester ...string) (r Result, printed string) {
 	r = Result{Test: test, Seed: seed, Verdict: Failed, Course: Failed}
 	c, err := Find(test)
 	isRaftTest := err == nil
@@ -25,7 +28,7 @@ func Crashed(test string, seed uint64, stderr string, finding *Failure) (r Resul
 		r.Course = ""
 	}
 	inLab := false
-	if r.Failure, printed, inLab = crashFailure(stderr); inLab {
+	if r.Failure, printed, inLab = crashFailure(stderr, tester); inLab {
 		r.Verdict, r.Why, r.Course, r.Failure = Untested, LabPanic(r.Failure.Message), "", nil
 	} else if finding != nil {
 		r.Failure.ExplainBy(finding)
@@ -33,9 +36,9 @@ func Crashed(test string, seed uint64, stderr string, finding *Failure) (r Resul
 	return r, printed
 }
 
-func crashFailure(stderr string) (f *Failure, printed string, inLab bool) {
-	if race := ExplainRace(stderr); race != nil {
-		return race, "", race.Stacks == ""
+func crashFailure(stderr string, tester []string) (f *Failure, printed string, inLab bool) {
+	if race := ExplainRace(stderr, tester...); race != nil {
+		return race, "", race.Stacks == "" && race.PanicIn != InTester
 	}
 	// A student's println also writes to the standard error, so treat everything before a crash report as output.
 	for _, begin := range []string{"\npanic: ", "\nfatal error: "} {
@@ -46,6 +49,10 @@ func crashFailure(stderr string) (f *Failure, printed string, inLab bool) {
 	if crash, ok := ExplainCrash(stderr); ok && crash.InLab() {
 		return &Failure{Message: crash.Message}, printed, true
 	} else if ok {
+		crash, _ = ExplainCrash(stderr, tester...) // a crash in the course's tester fails its test too
+		if crash.Site == InTester && len(tester) > 0 {
+			crash.Message, crash.Where = "the course's tester: "+crash.Message, ""
+		}
 		f = &Failure{Message: crash.String(), Stacks: crash.Stack, Code: crash.Code}
 		f.PanicIn, f.OutOfMemory = crash.Site, crash.OutOfMemory
 		return f, printed, false

@@ -120,8 +120,8 @@ func (c Crash) String() string {
 const maxCrashText = 1 << 20
 
 // ExplainCrash finds the panic or fatal error in the standard error of a test program: the server, the test and the
-// location. It returns false if there is none.
-func ExplainCrash(stderr string) (Crash, bool) {
+// location. It returns false if there is none. tester is as for Crashed.
+func ExplainCrash(stderr string, tester ...string) (Crash, bool) {
 	stderr = stderr[max(0, len(stderr)-maxCrashText):]
 	for _, prefix := range []string{"panic: ", "fatal error: "} {
 		i := strings.Index("\n"+stderr, "\n"+prefix)
@@ -136,7 +136,7 @@ func ExplainCrash(stderr string) (Crash, bool) {
 			return c, true
 		}
 		text, _, _ = strings.Cut(text[j:], "\n\n")
-		g, _, _ := parseGoroutine(text)
+		g, _, _ := parseGoroutine(text, tester...)
 		head, _, _ := strings.Cut(text, "\n")
 		c.Server, c.Test, c.Seed = g.owner(), labelOf(head, "test"), labelOf(head, "seed")
 		if strings.HasPrefix(c.Message, "fatal error: ") && strings.Contains(c.Message, "out of memory") {

@@ -70,7 +70,9 @@ func (l *Base) stacks() stacks {
 //
 //	goroutine 30 [sync.Mutex.Lock, synctest bubble 4 labels:{"lab": "1", "server": "2"}]:
 //	goroutine 30 [sync.Mutex.Lock, synctest bubble 4] {lab: 1, server: 2}:
-func parseGoroutine(text string) (g goroutine, lab, bubble string) {
+//
+// tester is as for Crashed.
+func parseGoroutine(text string, tester ...string) (g goroutine, lab, bubble string) {
 	head, rest, _ := strings.Cut(text, "\n")
 	g.id = firstWord(strings.TrimPrefix(head, "goroutine "))
 	_, state, _ := strings.Cut(head, "[")
@@ -85,7 +87,7 @@ func parseGoroutine(text string) (g goroutine, lab, bubble string) {
 	elided := func(line string) bool { return strings.HasPrefix(line, "...") } // "...additional frames elided..."
 	lines := slices.DeleteFunc(strings.Split(rest, "\n"), elided)
 	for i := 0; i+1 < len(lines); i += 2 {
-		g.frames = append(g.frames, parseFrame(lines[i], lines[i+1]))
+		g.frames = append(g.frames, parseFrame(lines[i], lines[i+1], tester))
 	}
 	return g, lab, bubble
 }
@@ -110,7 +112,7 @@ func labelOf(head, key string) string {
 	return ""
 }
 
-func parseFrame(function, place string) frame {
+func parseFrame(function, place string, tester []string) frame {
 	function, creator := strings.CutPrefix(function, "created by ")
 	function, _, _ = strings.Cut(function, " in goroutine ")
 	if i := strings.LastIndexByte(function, '('); i > 0 && strings.HasSuffix(function, ")") {
@@ -119,7 +121,8 @@ func parseFrame(function, place string) frame {
 	place = strings.TrimSpace(place)
 	place, _, _ = strings.Cut(place, " +0x")
 	file := place[:max(0, strings.LastIndexByte(place, ':'))]
-	return frame{function, place[strings.LastIndexAny(place, `/\`)+1:], creator, rules.IsTesterFile(file)}
+	isTesters := rules.IsTesterFile(file) || slices.Contains(tester, file)
+	return frame{function, place[strings.LastIndexAny(place, `/\`)+1:], creator, isTesters}
 }
 
 // studentFrames returns the frames of the student's code, the innermost first.

@@ -140,9 +140,10 @@ func (p *Process) WholeOutput() string {
 	return p.Stderr.String()
 }
 
-// Crash returns the result for a test run during which the program exited. finding is as for suite.Crashed.
-func (p *Process) Crash(test string, seed uint64, finding *suite.Failure) Result {
-	r, printed := suite.Crashed(test, seed, cmp.Or(p.Stderr.String(), p.status), finding)
+// Crash returns the result for a test run during which the program exited. The other parameters are as for
+// suite.Crashed.
+func (p *Process) Crash(test string, seed uint64, finding *suite.Failure, tester ...string) Result {
+	r, printed := suite.Crashed(test, seed, cmp.Or(p.Stderr.String(), p.status), finding, tester...)
 	return Result{Result: r, Output: LastLines(p.Stdout.String() + printed), WholeOutput: p.WholeOutput()}
 }
 

@@ -133,6 +133,9 @@ const (
 	defaultLimit = 5 * time.Minute
 )
 
+// TesterInStacks returns the tester's files, by their paths in stack traces.
+func (p *Package) TesterInStacks() []string { return p.settings(nil).Tester }
+
 func (p *Package) settings(placedHooks map[string]bool) probe.Settings {
 	s := probe.Settings{
 		Limit: defaultLimit, Service: p.IsService(), Saves: placedHooks["Persister"] && !placedHooks["unseen saves"],

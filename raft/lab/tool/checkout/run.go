@@ -22,6 +22,8 @@ type Program struct {
 	Dir string
 	// Env has additional environment variables.
 	Env []string
+	// Tester is the result of Package.TesterInStacks. Without it, the report of a crash may name the tester's lines.
+	Tester []string
 	// Real makes all runs use real time.
 	Real bool
 	// Extra is set if the student has not asked for any of the runs: see builder.Process. An experiment is always
@@ -61,7 +63,8 @@ func (p *Program) Watch(ctx context.Context, test string, seed uint64, stalled f
 // Variant returns a program with the same settings for extra runs, whose path has a suffix.
 func (p *Program) Variant(suffix string) *Program {
 	return &Program{
-		Path: toolchain.Executable("", p.Path+suffix), Dir: p.Dir, Real: p.Real, Extra: true, KeepOutput: p.KeepOutput,
+		Path: toolchain.Executable("", p.Path+suffix), Extra: true,
+		Dir: p.Dir, Tester: p.Tester, Real: p.Real, KeepOutput: p.KeepOutput,
 	}
 }
 
@@ -84,7 +87,7 @@ func (p *Program) execute(ctx context.Context, request runner.Request, stalled f
 		return json.Unmarshal(value, &r.Result)
 	})
 	if r.Verdict == "" {
-		r = process.Crash(request.Test, request.Seed, nil)
+		r = process.Crash(request.Test, request.Seed, nil, p.Tester...)
 		r.Lines = "=== RUN   Test" + request.Test + "\n"
 		if r.Failure != nil {
 			r.Course = suite.Failed
