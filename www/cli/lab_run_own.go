@@ -207,7 +207,9 @@ func (o *labRunOptions) compareWithBuiltin(
 		alike, err = builder.FailAlike(ctx, program, failed, o.Options)
 	}
 	if alike != nil && wantsLine && !o.race {
-		printAlike(out, o.builtinReplay(ctx, p, temp).Record(ctx, *alike), failed, again)
+		recorded := o.builtinReplay(ctx, p, temp).Record(ctx, *alike)
+		o.blameField(recorded)
+		printAlike(out, recorded, failed, again)
 	}
 	if alike != nil && wantsBlame {
 		blame, err = p.Blame(ctx, program, *alike, o.Options)

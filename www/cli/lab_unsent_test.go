@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"tabraft/raft/lab/tool/checkout/sample"
 	"tabraft/raft/lab/tool/grade"
 	"tabraft/raft/lab/tool/toolchain"
 	"tabraft/raft/testkit/must"
@@ -96,6 +97,86 @@ func TestFeedbackNamesALowerCaseField(t *testing.T) {
 	for _, want := range []string{"the field voteGranted of RequestVoteReply", declarationOf(t, student, "voteGranted")} {
 		if !strings.Contains(string(page), want) {
 			t.Errorf("the feedback lacks %q", want)
+		}
+	}
+}
+
+// wrappedGob is a labgob with the names that the courses use.
+const wrappedGob = `package labgob
+
+import ("encoding/gob"; "io")
+
+var NewDecoder, Register = gob.NewDecoder, gob.Register
+
+type LabEncoder struct{ inner *gob.Encoder }
+
+func NewEncoder(to io.Writer) *LabEncoder { return &LabEncoder{gob.NewEncoder(to)} }
+
+func (l *LabEncoder) Encode(v interface{}) error { return l.inner.Encode(v) }
+`
+
+// snapshotTests are tests of a service that take snapshots. One server then restores its own, or gets the leader's.
+const snapshotTests = `
+func TestRestart(t *testing.T) { afterSnapshots(t, true) }
+func TestInstall(t *testing.T) { afterSnapshots(t, false) }
+
+func afterSnapshots(t *testing.T, restarts bool) {
+	net, life := labrpc.MakeNetwork(), 0
+	endsOf := func(who int) (ends []*labrpc.ClientEnd) {
+		for j := range 3 {
+			name := fmt.Sprint(life, who, j)
+			ends = append(ends, net.MakeEnd(name))
+			net.Connect(name, j)
+			net.Enable(name, true)
+		}
+		return ends
+	}
+	disks, kvs := []*raft.Persister{{}, {}, {}}, make([]*KVServer, 3)
+	start := func(i int) {
+		life, disks[i] = life+1, disks[i].Copy()
+		kvs[i] = StartKVServer(endsOf(i), i, disks[i], 1000)
+		net.AddServer(i, &labrpc.Service{"KVServer": kvs[i], "Raft": kvs[i].rf})
+	}
+	start(0)
+	start(1)
+	if restarts {
+		start(2)
+	}
+	ck := MakeClerk(endsOf(3))
+	ck.Put("key", "x")
+	for i := range 40 {
+		ck.Put(fmt.Sprint(i), "x")
+	}
+	if time.Sleep(time.Second); restarts {
+		net.DeleteServer(2)
+		kvs[2].Kill()
+	}
+	start(2)
+	if time.Sleep(2 * time.Second); kvs[2].data["key"] != "x" {
+		t.Fatal("the key is lost")
+	}
+}
+`
+
+func TestLowerCaseFieldInASnapshotIsTheCauseWithACheckoutsOwnTests(t *testing.T) {
+	tier.Lab(t)
+	tier.Once(t)
+	files := sample.Checkout(t, "../..", "").Replace(t,
+		"[]any{kv.data, kv.last}", "[]any{state{kv.data, kv.last}}", "[]any{&data, &last}", "[]any{&s}",
+		"data, last := map[string]string{}, map[int64]int{}", "s := state{map[string]string{}, map[int64]int{}}",
+		"kv.data, kv.last = data, last", "kv.data, kv.last = s.table, s.Last")
+	files["src/labgob/labgob.go"] = wrappedGob
+	files.With("src/kvraft/server.go", "type state struct {\n\ttable map[string]string\n\tLast map[int64]int\n}\n")
+	files.With("src/kvraft/course_test.go", snapshotTests+`func TestAnotherFault(t *testing.T) {
+	kv := StartKVServer(nil, 0, &raft.Persister{}, -1)
+	kv.data["key"] = "x"
+	t.Fatal(len(kv.snapshot()), "bytes are too many")
+}`)
+	dir := filepath.Join(files.Write(t), "src", "kvraft")
+	for test, isCause := range map[string]bool{"TestRestart": true, "TestInstall": true, "AnotherFault": false} {
+		status, out, errs := lab(t, "run", "-seed", "3000003", "-run", test, dir)
+		if status != exitFailed || strings.Contains(out, "the field table of state") != isCause {
+			t.Errorf("%s: status %d\n%s%s", test, status, out, errs)
 		}
 	}
 }

@@ -7,6 +7,7 @@
 //	probe.go    the request, the end of the test, the result
 //	output.go   what the tester and the student's code print
 //	network.go  hooks in labrpc, and the cost of calls in virtual time
+//	encoding.go hooks that find a lower-case field in a save or a snapshot
 //	servers.go  hooks in the Raft and the Persister, and an observer for each group of servers
 //	service.go  hooks in a key/value service's Clerk
 //	explain.go  the explanation of a failure, and the findings of a passed test

@@ -67,7 +67,11 @@ func (p *Package) copyOf(f *file, placedHooks map[string]bool) string {
 		if f.tester {
 			e.hookTester()
 			e.useOwnLog()
+			if !p.Race { // the hook reads fields that gob does not, so it could have a race that go test does not
+				e.hook("LabEncoder", "Encode", "any", "error", "_probe.Encode(%[2]s)")
+			}
 		} else {
+			e.hookDecoders()
 			e.hookStudentCode(constructor(p.folders[path.Dir(f.path)]), path.Dir(f.path) == p.Folder)
 		}
 	}
@@ -288,6 +292,41 @@ func (e *editor) hookTester() {
 			}
 		}
 	}
+}
+
+// hookDecoders hooks each statement of the student's that calls labgob.NewDecoder. A hook in labgob would also see the
+// decoders of RPCs.
+func (e *editor) hookDecoders() {
+	for n := range ast.Preorder(e.tree) {
+		var statements []ast.Stmt
+		switch n := n.(type) {
+		case *ast.BlockStmt:
+			statements = n.List
+		case *ast.CaseClause:
+			statements = n.Body
+		case *ast.CommClause:
+			statements = n.Body
+		}
+		for _, statement := range statements {
+			if makesDecoder(statement) {
+				e.insert(statement.Pos(), "_probe.Decode();")
+			}
+		}
+	}
+}
+
+// makesDecoder reports whether a statement names labgob.NewDecoder outside the blocks that it contains.
+func makesDecoder(statement ast.Stmt) (found bool) {
+	ast.Inspect(statement, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.BlockStmt, *ast.CaseClause, *ast.CommClause:
+			return false
+		case *ast.SelectorExpr:
+			found = found || types.ExprString(n) == "labgob.NewDecoder"
+		}
+		return true
+	})
+	return found
 }
 
 // hookStudentCode hooks the entry points of the student's code. fn is the constructor of the package's Raft, or nil.

@@ -1,0 +1,27 @@
+package probe
+
+import (
+	"reflect"
+	"runtime"
+
+	"tabraft/raft/lab/harness/unsent"
+)
+
+// seesSaves is false in the grader's sandbox. Examining a value allocates memory, which there could change the run of
+// a stored seed.
+const seesSaves = runtime.GOARCH != "wasm"
+
+// Encode is the hook for each value that the course's labgob encodes. Those of RPCs count as sent, and not as saved,
+// because the hooks of the network see them too.
+func Encode(value any) {
+	if seesSaves {
+		unsent.Saved(reflect.ValueOf(value))
+	}
+}
+
+// Decode is called before the student's code makes a decoder, for its saved state or for a snapshot.
+func Decode() {
+	if seesSaves {
+		unsent.Restored()
+	}
+}
