@@ -80,8 +80,15 @@ func labRun(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	}
 	o.race = o.race || slices.Contains(strings.Fields(os.Getenv("GOFLAGS")), "-race")
 	o.KeepOutput = o.verbose && !o.asJSON
+	ctx, stop := untilOutputCloses(ctx, &stdout, &stderr)
+	defer stop()
 	passed, err := o.run(ctx, dir, stdout, stderr)
 	switch {
+	case errors.Is(context.Cause(ctx), errClosedOutput):
+		return exitFailed
+	case err != nil && ctx.Err() != nil:
+		fmt.Fprintln(stderr, "tabraft lab run: stopped before any test had finished")
+		return exitFailed
 	case err != nil:
 		fmt.Fprintf(stderr, "tabraft lab run: %v\n", err)
 		return exitFailed
@@ -120,7 +127,7 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 	var own *ownTests
 	notOwn := checkout.ErrNoTests
 	if !o.builtin && !o.onTextbook && o.Year == 0 {
-		own, notOwn = o.buildOwn(ctx, temp, stderr)
+		own, notOwn = o.buildOwn(ctx, dir, temp, stderr)
 	}
 	var report *builder.Report
 	switch usage := (*usageError)(nil); {

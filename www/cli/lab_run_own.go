@@ -59,7 +59,7 @@ func openOwn(ctx context.Context, from builder.Reading) (packages []*checkout.Pa
 }
 
 // buildOwn compiles the checkout's tests that match -run. It writes the programs to the folder temp.
-func (o *labRunOptions) buildOwn(ctx context.Context, temp string, stderr io.Writer) (*ownTests, error) {
+func (o *labRunOptions) buildOwn(ctx context.Context, at, temp string, stderr io.Writer) (*ownTests, error) {
 	packages, root, err := openOwn(ctx, o.files)
 	if err != nil {
 		return nil, err
@@ -71,6 +71,13 @@ func (o *labRunOptions) buildOwn(ctx context.Context, temp string, stderr io.Wri
 	chosen, err := selectOwn(all, o.Run)
 	if err != nil {
 		return nil, &usageError{err}
+	}
+	if len(chosen) == 0 {
+		var text strings.Builder
+		fmt.Fprintf(&text, "no test in %s matches %q; it has %s\n", packages[len(packages)-1].Folder, o.Run,
+			strings.Join(all, ", "))
+		printUntestedParts(&text, o.files, at)
+		return nil, &usageError{errors.New(strings.TrimSpace(text.String()))}
 	}
 	own := &ownTests{programs: map[string]*checkout.Program{}, replays: map[string]builder.Replay{}}
 	for i, p := range packages {
@@ -122,9 +129,6 @@ func selectOwn(tests []string, pattern string) ([]string, error) {
 			_, err := suite.FindIn(others, test)
 			return err != nil
 		})
-	}
-	if len(chosen) == 0 {
-		return nil, fmt.Errorf("no test of the checkout matches %q; it has %s", pattern, strings.Join(tests, ", "))
 	}
 	return chosen, nil
 }

@@ -34,7 +34,8 @@ func TestLabRunUsesTheCheckoutsOwnTests(t *testing.T) {
 		t.Error(status, out, errs)
 	}
 	if status, _, errs = lab(t, "run", "-run", "Nothing", dir); status != exitFailed ||
-		!strings.Contains(errs, "PersistAll1C") {
+		!strings.Contains(errs, "no test in raft matches") || !strings.Contains(errs, "PersistAll1C") ||
+		!strings.Contains(errs, "Not tested: the service kvraft") {
 		t.Error(status, errs)
 	}
 }
