@@ -50,7 +50,7 @@ func TestFirstGapInThePage(t *testing.T) {
 		t.Errorf("until the tests began, the page said: %s", said)
 	}
 	waitText(t, tb, ".summary", "Gap 1: ", labRunTimeout) // the summary shows only the gap, although the test passes
-	waitText(t, tb, ".rows[data-state=wrong] h2", "Gap 1: 1 of 6 cases fails.", labRunTimeout)
+	waitText(t, tb, ".rows[data-state=wrong] h2", "Gap 1: 1 of 7 cases fails.", labRunTimeout)
 	waitText(t, tb, ".rows [data-right=false]", "your reply was lost. S0 asks again.", labRunTimeout)
 	tb.waitGaps("1 When to vote, 2 A new term")
 	wantReadable(t, tb, "lab, half a rule")

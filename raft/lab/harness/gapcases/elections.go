@@ -5,7 +5,7 @@ import (
 	"reflect"
 )
 
-// vote holds the arguments of a RequestVote. In these cases the candidate's log is always up-to-date.
+// vote holds the arguments of a RequestVote.
 type vote struct{ Term, CandidateId, LastLogIndex, LastLogTerm int }
 
 // elections holds the cases of gaps 1, 2, 3 and 6.
@@ -25,6 +25,8 @@ var elections = []Table{
 				state{currentTerm: 4, votedFor: nobody}, vote{3, 1, 1, 1}},
 			{"S0 asks in term 3. You are in term 4, and voted for S0.", "no",
 				state{currentTerm: 4, votedFor: 0}, vote{3, 0, 1, 1}},
+			{"S1 asks in term 4. You have not voted, but rf.upToDate finds its log behind yours.", "no",
+				state{currentTerm: 4, votedFor: nobody, log: []int{0, 1}}, vote{4, 1, 0, 0}},
 		},
 		run: func(p *program, given state, input any) string {
 			s := p.server(given)

@@ -197,6 +197,11 @@ func init() {
 				m.install(2, other.frozenWith("2"))
 				return m.read()
 			}},
+		{"You install a shard for configuration 4. A late request for configuration 3 arrives. Do you acknowledge it?",
+			"no", second, func(m *member, other otherGroups) string {
+				m.install(4, other.frozenWith("4"))
+				return yesOrNo(m.install(3, other.frozenWith("3")))
+			}},
 		{"The shard left in configuration 3, and returns in configuration 4 with x=4. What does Get(x) return?",
 			"4", second, func(m *member, other otherGroups) string {
 				m.install(2, other.frozenWith("2"))

@@ -55,10 +55,9 @@ func All() []Gap {
 `,
 			Answer: `	grant := args.Term == rf.currentTerm &&
 		(rf.votedFor == nobody || rf.votedFor == args.CandidateId)
-	if grant &&
 `,
 			Rule: "Grant your vote if the request is from your current term, and you have either not voted in this " +
-				"term or voted for this same candidate.",
+				"term or voted for this same candidate. Keep the check of its log.",
 			Task: `Replace false with a condition on args.Term and rf.votedFor.
 Before a vote, rf.votedFor is the constant nobody.`,
 			Test:  "InitialElection2A",

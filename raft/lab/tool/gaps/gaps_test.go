@@ -54,7 +54,8 @@ var programs = sync.OnceValues(func() (map[string]string, error) {
 		}
 	}
 	first := All()[0]
-	shown := mutants.Patch{File: first.File, Old: first.Text, New: Helps()[0].Answer}
+	solved := strings.Replace(first.Guess, "\tgrant := false\n", Helps()[0].Answer, 1)
+	shown := mutants.Patch{File: first.File, Old: first.Text, New: solved}
 	rafts = append(rafts, mutants.Mutant{Name: "shown-solution", Patches: []mutants.Patch{shown}})
 	var err error
 	if folder, err = os.MkdirTemp("", "tabraft-gaps-"); err != nil {
@@ -99,8 +100,8 @@ func only(test string) string { return "^Test" + test + "$" }
 // The task says to replace false in "grant := false", so the solution must keep that form.
 func TestSolutionOfTheFirstGapFitsItsTask(t *testing.T) {
 	tier.Lab(t)
-	before, after, _ := strings.Cut(All()[0].Guess, "false")
-	if answer := Helps()[0].Answer; !strings.HasPrefix(answer, before) || !strings.HasSuffix(answer, after) {
+	before, _, _ := strings.Cut(All()[0].Guess, "false")
+	if answer := Helps()[0].Answer; !strings.HasPrefix(answer, before) || !strings.HasSuffix(answer, ")\n") {
 		t.Errorf("the solution does more than replace false:\n%s", answer)
 	}
 	passes(t, "shown-solution", "2A", *seeds)

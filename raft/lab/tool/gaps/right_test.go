@@ -181,14 +181,16 @@ func init() {
 `},
 		18: {`	switch {
 	case num < s.num:
-		return rpc.OK // a stale request, which was already executed
+		return rpc.ErrWrongGroup
 	case num == s.num:
 		return rpc.OK
 	}
 	s.num, s.serves, s.data = num, true, kvsrv.MakeKVServer()
 	s.data.Restore(state)
-`, `	if num <= s.num {
+`, `	if num == s.num {
 		return rpc.OK
+	} else if num < s.num {
+		return rpc.ErrVersion
 	}
 	data := kvsrv.MakeKVServer()
 	data.Restore(state)
