@@ -29,7 +29,7 @@ import { cores, drawPage } from "./page";
 import { Reader } from "./workspace/reader";
 import { Sandbox } from "./run/sandbox";
 import { joinPrograms } from "./compile/whole-program";
-import { writeArchive } from "./workspace/work";
+import { readGaps, writeArchive } from "./workspace/work";
 import type { Lab } from "./protocol";
 
 /** An exam about the student's own Raft needs at least this many questions, generated within the timeout. */
@@ -77,7 +77,7 @@ async function main(): Promise<void> {
     });
   const first = await workspace.open(() => void model.builds.build());
   if (first && !editor.readOnly) model.gaps.go(1);
-  window.lab = labApi(model, figure);
+  window.lab = labApi(workspace, figure);
   recordProgress(model);
   model.debug.changed.on(() => model.debug.active || dropFromLink("test", "seed", "what"));
   window.addEventListener("hashchange", () => void followLink(model, workspace));
@@ -125,9 +125,9 @@ async function followLink({ files, runs, builds, debug }: Model, workspace: Work
     seed = Number.parseInt(asked.get("seed") ?? "", 10);
   if (asked.has("work")) {
     try {
-      const given = await workspace.reader.readText(location.hash);
-      dropFromLink("work");
-      if (writeArchive(given) !== files.text && (await workspace.openLink(given)) === "refused") return;
+      const given = { files: await workspace.reader.readText(location.hash), gaps: readGaps(asked.get("known") ?? "") };
+      dropFromLink("work", "known");
+      if (writeArchive(given.files) !== files.text && (await workspace.openLink(given)) === "refused") return;
     } catch (error) {
       workspace.say(`The Raft in the link cannot be opened: ${(error as Error).message}.`);
     }
@@ -170,11 +170,7 @@ async function runInTabs({ files, builds, gaps }: Model, workspace: Workspace): 
   const { folder } = files,
     subject = folder ? "Your database" : "Your Raft",
     isNeeded = (file: string) => ["", folder].includes(files.folderOf(file));
-  const open = gaps.steps().filter(({ changed, file }) => !changed && isNeeded(file)).length;
-  const warning =
-    open > 0
-      ? ` ${count(open, "gap")} ${open === 1 ? "is" : "are"} still unfilled, so it may lose acknowledged writes.`
-      : "";
+  const unsolved = () => gaps.steps().filter(({ done, file }) => !done && isNeeded(file));
   if (builds.problems.some(({ file }) => isNeeded(file)) && !(await builds.ofOpenFolder())) return;
   try {
     const seats = folder === sharded ? 6 : 3; // two groups of three for shards
@@ -183,7 +179,13 @@ async function runInTabs({ files, builds, gaps }: Model, workspace: Workspace): 
     const link = tab && offerTab(workspace, tab.url);
     const program = await builds.ofOpenFolder();
     if (!program) return;
-    const unsolvedGap = gaps.next(gaps.stepsIn(""))?.number;
+    if (unsolved().length > 0) await gaps.check(); // the student need not have checked the latest answers
+    const unsolvedGap = gaps.next(gaps.stepsIn(""))?.number,
+      open = unsolved().length;
+    const warning =
+      open > 0
+        ? ` ${count(open, "gap")} ${open === 1 ? "is" : "are"} still unsolved, so it may lose acknowledged writes.`
+        : "";
     await sendProgram(joinPrograms(await fetchBytes("base"), program).buffer, { room, seats, unsolvedGap });
     noteLab({ inTabs: true });
     await tab?.opened;
@@ -204,7 +206,8 @@ function offerTab(workspace: Workspace, url: string): HTMLElement {
   return link;
 }
 
-function labApi({ files, builds, runs }: Model, figure: Figure2Checklist): LabApi {
+function labApi(workspace: Workspace, figure: Figure2Checklist): LabApi {
+  const { files, builds, runs } = workspace.model;
   return {
     files: () => files.list,
     write: (name, text) => files.write(name, text),
@@ -217,6 +220,6 @@ function labApi({ files, builds, runs }: Model, figure: Figure2Checklist): LabAp
     runAll: (count = 1) => runs.runAll(count),
     failures: () => runs.all.flatMap(({ failed, shown }) => (failed && shown ? [shown] : [])),
     figure2: () => figure.states(),
-    save: () => files.text,
+    save: () => workspace.archive,
   };
 }

@@ -283,14 +283,131 @@ test("a gap's own cases decide whether it is solved, even if its test passes", a
   assert.deepEqual(await write("yes", "yes"), [[true, true], 2, undefined]);
 });
 
+/** Returns a model whose four gaps have a case each. Its answer is the argument of the first say in the gap's function. */
+function withCases() {
+  const answerOf = (gap: number, program: string) =>
+    new RegExp(`func gap${gap}\\(\\) \\{[^}]*?say\\((\\w+)`).exec(program)?.[1] ?? "nothing";
+  const { model, compiled } = setUp(
+    ({ rows }, program) =>
+      rows ? rows.map((gap) => ({ gap, rows: [{ you: answerOf(gap, program) }] })) : { verdict: "passed" },
+    undefined,
+    [1, 2, 3, 4].map((gap) => ({ ...help[0]!, gap })),
+  );
+  const { files, gaps, runs } = model,
+    all = [...given, ...lab.services.kvraft.files, ...lab.services.shardkv1.files];
+  const saying = (gap: number, word: string) => {
+    const { name, text } = all[gap - 1]!;
+    return { name, text: text.replace("{\n", `{\n\tsay(${word})\n`) };
+  };
+  return {
+    model,
+    compiled,
+    saying,
+    say: (gap: number, word: string) => files.write(saying(gap, word).name, saying(gap, word).text),
+    check: () => runs.runPart().then(settle),
+    open: (opened: SourceFile[], known?: number[]) => {
+      files.replace(opened);
+      gaps.begin(known);
+      return gaps.checkOpened(opened);
+    },
+    ticks: () => ["", ...files.present].flatMap((folder) => gaps.stepsIn(folder).map(({ done }) => done)),
+  };
+}
+
+test("checking a gap shows its cases, with no answer, a wrong one or a right one above the comment", async () => {
+  const { model, say, check } = withCases();
+  const shown = () => [model.gaps.cases(model.gaps.current()!)[0]!.you, model.gaps.verdict !== ""];
+  model.gaps.go(1);
+  await model.builds.build();
+  assert.deepEqual(shown(), [undefined, false]);
+  await check();
+  assert.deepEqual(shown(), ["nothing", true]);
+  say(1, "no");
+  await check();
+  assert.deepEqual(shown(), ["no", true]);
+  say(1, "yes");
+  await check();
+  assert.deepEqual([shown(), model.gaps.current()!.done], [["yes", false], true]);
+  model.files.write("election.go", given[0]!.text);
+  assert.equal(model.gaps.current()!.done, false);
+});
+
+test("a change in a gap gives no verdict until the student works on that gap, even after a look at it", async () => {
+  const { model, say, check } = withCases();
+  const told = () => [model.gaps.verdict, failureOf(model)?.title];
+  model.gaps.go(2);
+  await check();
+  model.gaps.go(1);
+  say(1, "yes");
+  say(2, "debug");
+  await check();
+  assert.deepEqual(told(), ["", undefined]);
+  model.gaps.go(2);
+  assert.deepEqual(told(), ["", undefined]);
+  await check();
+  assert.deepEqual(told(), ["Gap 2: 1 of 1 cases fails.", "Gap 2 gets a case wrong"]);
+  model.gaps.go(1);
+  assert.deepEqual([model.gaps.verdict, model.gaps.fails(model.gaps.steps()[1]!)], ["", true]);
+});
+
+test("gaps and ticks outlast all comments and a reload, but other files have gaps only with a record", async () => {
+  const { model, say, check, ticks } = withCases();
+  say(1, "yes");
+  await check();
+  for (const { name, text } of model.files.list) model.files.write(name, text.replace(/.*GAP.*\n/, ""));
+  assert.deepEqual(
+    [ticks(), model.gaps.unmarked],
+    [
+      [true, false],
+      [1, 2],
+    ],
+  );
+  const again = withCases();
+  again.model.files.replace(model.files.list);
+  again.model.gaps.restore(JSON.parse(JSON.stringify(model.gaps.kept)) as typeof model.gaps.kept);
+  assert.deepEqual(again.ticks(), [true, false]);
+  await again.open(model.files.list);
+  assert.deepEqual(again.ticks(), []);
+  await again.open(model.files.list, [1, 2]);
+  assert.deepEqual(again.ticks(), [true, false]);
+  again.model.files.write("leader.go", "package raft\n\nfunc mine() {\n}\n");
+  assert.deepEqual(again.ticks(), []);
+});
+
+test("opened work is checked in every folder, and opens at its first unsolved gap", async () => {
+  for (const wrong of [1, 2, 3, 4]) {
+    const { model, saying, open, ticks } = withCases();
+    const files = [1, 2, 3, 4].map((gap) => saying(gap, gap === wrong ? "no" : "yes"));
+    // The second time, the files are those of the last build.
+    for (const time of ["first", "second"]) {
+      await open(files);
+      assert.deepEqual(
+        [ticks(), model.gaps.current()?.number, model.gaps.verdict],
+        [[1, 2, 3, 4].map((gap) => gap !== wrong), wrong, `Gap ${wrong}: 1 of 1 cases fails.`],
+        `gap ${wrong}, the ${time} time`,
+      );
+    }
+  }
+});
+
+test("opening the starter files builds nothing, and the check of other work does not move a busy student", async () => {
+  const { model, compiled, saying, open } = withCases();
+  await open(given);
+  assert.deepEqual(compiled, []);
+  const checked = open([saying(1, "yes"), given[1]!]);
+  model.gaps.go(1);
+  await checked;
+  assert.deepEqual([model.gaps.current()?.number, model.gaps.current()?.done], [1, true]);
+});
+
 /** Returns a model in which the Raft is the student's own, and the service's gap has a case. */
 function withOwnRaft(verdict: Parameters<typeof setUp>[0]) {
   const { model, compiled } = setUp(verdict, undefined, [{ ...help[0]!, gap: 3 }]);
   const [{ name, text }] = lab.services.kvraft.files as [SourceFile];
-  model.files.replace([{ name: "raft.go", text: "package raft\n" }]);
+  model.files.replace([{ name: "raft.go", text: "package raft\n" }, ...lab.services.kvraft.files]);
   const answer = async (code: string) => {
-    model.files.write(name, text.replace("return", code));
     model.gaps.go(3);
+    model.files.write(name, text.replace("return", code));
     await model.builds.build();
     await settle();
     return model.gaps.current()!;
@@ -366,6 +483,23 @@ test("a crash fails only the case that was running", async () => {
   );
 });
 
+test("an exit or an endless recursion fails the case that was running, and says so", async () => {
+  for (const [stderr, why] of [
+    ["2000/01/01 00:00:00 cannot encode\n", "it exits after printing “cannot encode”"],
+    ["\nRangeError: Maximum call stack size exceeded\n", "a function keeps calling itself"],
+    ["", "it exits with status 2"],
+  ]) {
+    const { model } = setUp(() => ({ stderr, rows: [{ gap: 1, rows: [] }] }), undefined, help);
+    model.files.write("election.go", given[0]!.text.replace("false", "yes"));
+    await model.gaps.check();
+    const gap = model.gaps.current()!;
+    assert.deepEqual(
+      [model.gaps.isUnchecked(gap), model.gaps.cases(gap)[0]!.why],
+      [false, `This case ends your program: ${why}.`],
+    );
+  }
+});
+
 test("a gap is not blamed for a bug in given code, but still for its own", async () => {
   const answers = (program: string) => (program.includes("bug()") ? [{ gap: 1, rows: [{ you: "no" }] }] : undefined);
   const { model } = setUp((_, program) => answers(program) ?? caseAnswers(program), undefined, help);
@@ -386,8 +520,10 @@ test("a gap is not blamed for a case that panics in a later gap", async () => {
     undefined,
     help.map((ofGap) => ({ ...ofGap, needs: [2] })),
   );
-  model.files.write("election.go", given[0]!.text.replace("false", "yes"));
+  model.gaps.go(2);
   model.files.write("leader.go", given[1]!.text.replace("commit()", "commit(yes)"));
+  model.gaps.go(1);
+  model.files.write("election.go", given[0]!.text.replace("false", "yes"));
   await model.builds.build();
   await settle();
   const { gaps } = model;
@@ -398,7 +534,7 @@ test("a gap is unchecked, and not wrong, if other code crashes during its cases"
   for (const line of ["election.go:40", "leader.go:5"]) {
     const gaps = await crashAt(line);
     assert.deepEqual([gaps.isUnchecked(gaps.steps()[0]!), gaps.wrong], [true, undefined], line);
-    assert.match(gaps.whyUnchecked(gaps.steps()[0]!), /^Code outside this gap ends your program with “panic/);
+    assert.match(gaps.whyUnchecked(gaps.steps()[0]!), /^Code outside this gap ends your program: panic/);
   }
 });
 
@@ -557,7 +693,7 @@ test("a service's gap is not blamed for what the Raft may have caused", async ()
   assert.equal(model.gaps.verdict, "");
 });
 
-test("a panic is attributed to the gap that contains it", async () => {
+test("a panic is attributed to the gap that contains it, once the student has reached that", async () => {
   const at = (line: number) => ({
     verdict: "failed",
     failure: { kind: "panic", message: "it panicked", code: { file: "leader.go", line, func: "gap2" } },
@@ -565,6 +701,8 @@ test("a panic is attributed to the gap that contains it", async () => {
   const { model } = setUp(({ seed }) => at(Number(seed)));
   const first = model.runs.find("First")!;
   await model.runs.run(first, 5);
+  assert.equal(model.gaps.blamed(first), undefined);
+  model.gaps.go(2);
   assert.equal(model.gaps.blamed(first)?.number, 2);
   await model.runs.run(first, 1);
   assert.equal(model.gaps.blamed(first), undefined);
@@ -608,7 +746,7 @@ test("after several runs, a gap's last hint is its solution", async () => {
   );
   const gap = model.gaps.current()!;
   model.gaps.hint(gap);
-  const hints = ["You have not changed this gap yet. Say yes."];
+  const hints = ["Say yes."];
   assert.deepEqual(model.gaps.hints(gap), { hints, answer: "", more: false });
   for (let i = 0; i < 3; i++) await model.runs.runPart();
   assert.equal(model.gaps.hints(gap).more, true);
@@ -909,7 +1047,7 @@ test("a reload keeps the current gap of the open file, whichever gap was visited
 });
 
 test("the debugger never starts in a gap that the student has not reached", () => {
-  const { files, debug } = setUp().model;
+  const { files, gaps, debug } = setUp().model;
   const [first, second] = given.map(({ name }) => ({ file: name, line: 5, func: "" }));
   const startOf = (...codes: Code[]) => {
     const chain = codes.map((code) => ({ at: 0, server: "S0", text: "", code }));
@@ -920,6 +1058,7 @@ test("the debugger never starts in a gap that the student has not reached", () =
   files.write("election.go", given[0]!.text.replace("false", "true"));
   assert.equal(startOf(second!, first!), first);
   assert.equal(startOf(second!), undefined);
+  gaps.go(2);
   files.write("leader.go", given[1]!.text.replace("commit()", "return"));
   assert.equal(startOf(second!, first!), second);
 });
@@ -1008,8 +1147,11 @@ test("the debugger opens at a service's failure only once the Raft's gaps are fi
   model.files.replace([...given, ...service], service[0]!.name);
   await model.runs.run(model.runs.find("Basic4A")!, 1);
   assert.equal(model.debug.active, false);
+  model.gaps.go(1);
   model.files.write("election.go", given[0]!.text.replace("false", "true"));
+  model.gaps.go(2);
   model.files.write("leader.go", given[1]!.text.replace("commit()", "commit(1)"));
+  model.gaps.go(3);
   await model.runs.run(model.runs.find("Basic4A")!, 1);
   assert.equal(model.debug.active, true);
 });
@@ -1021,11 +1163,11 @@ test("the debugger waits for a gap's cases, however late they finish, and never 
   });
   const { builds, debug, files, gaps, runs } = model,
     [{ name, text }] = lab.services.kvraft.files as [SourceFile],
-    onReference = builds.onReference.bind(builds);
+    onVariant = builds.onVariant.bind(builds);
   let finishCases = () => {};
-  t.mock.method(builds, "onReference", async (start: Parameters<typeof onReference>[0]) => {
+  t.mock.method(builds, "onVariant", async (...args: Parameters<typeof onVariant>) => {
     await new Promise<void>((resolve) => (finishCases = resolve));
-    return onReference(start);
+    return onVariant(...args);
   });
   /** Returns whether the debugger is open before the cases have finished, and afterwards. */
   const check = async (answer: string, run: () => Promise<unknown> = () => runs.runPart()) => {
@@ -1067,7 +1209,7 @@ test("work with the comments of an older version keeps its gaps, their tests and
   );
   model.gaps.restore({ right: { 1: "grant:=true" }, chosen: 2 });
   assert.deepEqual(
-    model.gaps.steps().map(({ title, test, changed, done }) => [title, test, changed, done]),
+    model.gaps.steps().map(({ title, test, answered, done }) => [title, test, answered, done]),
     [
       ["When to vote", "First", true, true],
       ["Commit", "Third", false, false],

@@ -36,8 +36,6 @@ export class Model {
   readonly debug: DebugMode;
   readonly races: RaceCheck;
   readonly lastingErrors: LastingErrors;
-  /** Emitted when the gaps' cases have run on a new program. */
-  readonly checked = new Emitter();
   /** Emitted when the student follows a report's link to some steps of a part's task. */
   readonly stepsWanted = new Emitter<{ part: string; steps: readonly number[] }>();
 
@@ -48,10 +46,9 @@ export class Model {
     this.files = new Files(Object.keys(lab.services));
     this.builds = new Builds(this.files, sandbox, compiler, precompiled);
     this.runs = new Runs(lab, this.files, this.builds, workers);
-    this.gaps = new Gaps(this.files, this.runs, lab);
+    this.gaps = new Gaps(this.files, this.builds, this.runs, lab);
     this.debug = new DebugMode(this.runs, this.gaps, this.files);
     this.races = new RaceCheck(this.files, this.builds, this.runs, this.gaps);
-    this.builds.built.on((program) => void this.gaps.check(program, this.builds).then(() => this.checked.emit()));
     this.lastingErrors = new LastingErrors(this.files, this.builds);
     for (const emitter of [this.runs.changed, this.builds.changed])
       emitter.on(() => this.runs.compiling && this.lastingErrors.confirm());

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/gapcases"
 	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/lab/tool/toolchain"
 )
@@ -121,12 +122,13 @@ func makePrograms(files []File, goVersion string, archives, plain map[string]str
 	run(link, "-writebase", "symbols", "-o", "base.wasm", "-s", "-w", "-buildmode=exe",
 		"-importcfg", "config", "base.a")
 
-	var names []string
+	var names, texts []string
 	for _, f := range files {
-		names = append(names, f.Name)
+		names, texts = append(names, f.Name), append(texts, f.Text)
 		write(f.Name, addLoopChecks(f.Text))
 	}
-	compile("student.a", submission.Module, names...)
+	write(gapcases.FileName, gapcases.File("", texts...)) // a student may check a gap before any edit
+	compile("student.a", submission.Module, append(names, gapcases.FileName)...)
 	// add links a module against the base program. packages holds the archives that the base program does not contain.
 	add := func(out, program string, packages map[string]string) []byte {
 		var own strings.Builder

@@ -172,18 +172,13 @@ export class Builds {
    * compile against that Raft. */
   async runOnReference(test: string, seeds: readonly number[], signal: AbortSignal): Promise<Outcome[]> {
     const run = (program: Program) => Promise.all(seeds.map((seed) => program.run(test, seed, signal)));
-    return (await this.onReference(run)) ?? [];
+    return (await this.onVariant(this.builtFiles, true, run)) ?? [];
   }
 
   /**
-   * Calls `start` with the program of the last build's service on the reference Raft. `start` must begin its runs at
-   * once. The result is undefined if the service does not compile against that Raft, or if a newer build has ended.
+   * Calls `start` with the program of any files. If `textbook` is set, their service runs on the reference Raft. `start`
+   * must begin its runs at once. The result is undefined if the files do not compile, or if a newer build has ended.
    */
-  onReference<T>(start: (program: Program) => Promise<T>): Promise<T | undefined> {
-    return this.onVariant(this.builtFiles, true, start);
-  }
-
-  /** Like onReference, for any files. If `textbook` is set, their service runs on the reference Raft. */
   async onVariant<T>(
     files: readonly SourceFile[],
     textbook: boolean,

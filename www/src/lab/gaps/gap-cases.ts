@@ -2,7 +2,7 @@
 
 import { button, h, renew, say, set } from "../../ui/dom";
 import type { Model } from "../model";
-import type { Case } from "./gaps";
+import type { Case } from "./verdicts";
 
 /** Keeps a log such as "1 1 2", or a count such as "group 2: 6", on one line. */
 const withNonBreakingSpaces = (text: string) => text.replace(/(\d|\d:|group) (?=\d)/g, "$1\u00a0");

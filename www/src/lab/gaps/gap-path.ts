@@ -42,13 +42,16 @@ export function gapPath(workspace: Workspace): HTMLElement {
     const numbers = all.map(({ number }) => number);
     const stepTo = (number: number) => button("", () => gaps.go(number));
     drawOnce(steps, numbers, () => numbers.map((number) => h("li", {}, stepTo(number))));
-    all.forEach(({ number, title, done }, i) => {
+    all.forEach((gap, i) => {
+      const { number, title, done } = gap,
+        fails = gaps.fails(gap);
       const step = steps.children[i]!.firstElementChild as HTMLButtonElement;
       say(step, done ? "✓" : String(number));
-      step.title = `${number} ${title}`;
+      step.title = `${number} ${title}${fails ? ": fails a case" : ""}`;
       set(step, "aria-label", `${done ? "✓" : number} ${title}`);
       set(step, "aria-current", number === current?.number && "step");
       set(step, "data-done", done);
+      set(step, "data-wrong", fails);
     });
     text.hidden = !current;
     const unsolved = gaps.stepsIn("").filter(({ done }) => !done).length;

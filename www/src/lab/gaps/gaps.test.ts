@@ -38,7 +38,7 @@ const rules = [["vote-refused", "double-vote"], ["vote-refused"], ["elected-with
 const list = (vote: string, term: string, count: string) => new GapList(file(vote, term, count), given, rules);
 const suspects = (of: GapList, test: string, rule: string) => of.suspects({ test, rule }).map(({ number }) => number);
 
-test("a gap counts as changed only if the code below its own comment differs", () => {
+test("a gap counts as changed only if the code of its own function differs", () => {
   const some = list("\tgrant := args.Term == rf.currentTerm", "\treturn  true\n", "\tif votes < 2 {");
   assert.deepEqual(
     some.gaps.map((gap) => [gap.number, gap.file, gap.line, some.changed(gap)]),
@@ -87,6 +87,19 @@ test("a gap is still found after its comment is deleted", () => {
   );
   const own = [{ name: "election.go", text: "package raft\n\nfunc (rf *Raft) RequestVote() {\n}\n" }];
   assert.deepEqual(new GapList(own, given, rules).gaps, []);
+});
+
+test("a copied comment neither adds a gap nor moves one", () => {
+  const copy = "\t// GAP 1: When to vote. Then run InitialElection.";
+  const some = list(`${copy}\n\tgrant := true`, `${copy}\n\treturn true`, `${copy}\n\tif votes < 2 {`);
+  assert.deepEqual(
+    some.gaps.map((gap) => [gap.number, gap.within.name, some.changed(gap)]),
+    [
+      [1, "Raft.RequestVote", true],
+      [2, "Raft.observeTerm", false],
+      [3, "Raft.becomeLeaderWith", false],
+    ],
+  );
 });
 
 test("a violation is attributed to an unsolved gap, never to one after the failed test's gap", () => {

@@ -1,47 +1,41 @@
 // The student's progress through the gaps: which gap is current, which ones are solved, and their hints.
+//
+// gap-list.ts finds the gaps, case-runner.ts runs their cases, and verdicts.ts keeps what those have shown.
 
 import { Emitter } from "../../ui/emitter";
 import type { Builds } from "../compile/builds";
 import type { Files } from "../editor/files";
 import type { SourceFile } from "../editor/source";
 import type { Code } from "../../pictures/recording";
-import type { Crash, GapAnswers, Program } from "../run/program";
+import type { Program } from "../run/program";
 import type { BrokenRule, Runs } from "../run/runs";
 import type { TestRuns } from "../run/test-runs";
+import { CaseRunner } from "./case-runner";
 import { findGaps, type Gap, GapList } from "./gap-list";
-import { withGivenFunctions } from "./given-functions";
+import { type KeptTicks, Ticks } from "./ticks";
+import { type Case, Verdicts } from "./verdicts";
 
 export type { Gap } from "./gap-list";
-import type { Answers, Help, Lab, Row } from "../protocol";
+import type { Help, Lab } from "../protocol";
 
 /** A gap with the student's progress on it. `rule` is the gap's task in one sentence. */
 export interface Step extends Gap {
-  changed: boolean;
+  /** True if the gap is solved, or the student has worked on it and has changed its code. */
+  answered: boolean;
   done: boolean;
   rule: string;
 }
 
-/**
- * A test case of a gap, with the result of the student's code. If the gap has been edited since the last run, there is
- * no current result, and `previous` holds the old result.
- */
-export interface Case extends Row {
-  you?: string;
-  why?: string;
-  right?: boolean;
-  code?: Code;
-  previous?: Case;
-}
-
-/** The stored progress: the accepted code of each solved gap, by gap number, and the current gap. */
-export interface KeptGaps {
-  right: Record<number, string>;
+/** The stored progress. Older versions did not store the optional fields. */
+export interface KeptGaps extends KeptTicks {
   chosen: number;
-  /** The gap last visited in each service, by folder. Absent in the data of older versions. */
+  /** The gap last visited in each service, by folder. */
   visited?: Record<string, number>;
+  /** The gaps that the student has worked on. */
+  begun?: number[];
+  /** The gaps that the work has had. They remain gaps without their comments. */
+  known?: number[];
 }
-
-type LastBuild = Pick<Builds, "builtFiles" | "onReference" | "onVariant">;
 
 /** The page offers a gap's solution after the student has run the code this many times at that gap. */
 const triesBeforeSolution = 3;
@@ -49,46 +43,66 @@ const triesBeforeSolution = 3;
 export class Gaps {
   /** Emitted when the current gap changes, or when gaps have been checked. */
   readonly changed = new Emitter();
+  /** Emitted when the cases have run on the last build. */
+  readonly checked = new Emitter();
   /** True while the cases of the last build run. They can outlast the tests, because they may need a second build. */
   isChecking = false;
-  readonly #starterFiles: readonly SourceFile[];
+  readonly #runner: CaseRunner;
   readonly #starterGaps: readonly Gap[];
   /** For each gap, the rules that a mistake in it can violate. */
   readonly #rules: readonly (readonly string[])[];
   #chosen = 0;
   #visited: Record<string, number> = {};
-  /** The most recently accepted code of each gap. */
-  #accepted: Record<number, string> = {};
-  /** The answers of the last build to each gap's cases, with the gap's code in that build. */
-  #answers: ReadonlyMap<number, Answers & { text: string }> = new Map();
-  /**
-   * Gaps whose cases cannot run, because the code lacks something that they need, or needs the student's own Raft, or
-   * because of the given crash in other code.
-   */
-  #untestable: ReadonlyMap<number, Crash | undefined> = new Map();
+  readonly #verdicts = new Verdicts((number) => this.helpOf(number));
+  #known = new Set<number>();
   /** The number of runs and of requested hints at each gap. */
   #runCounts = new Map<number, number>();
   #hintCounts = new Map<number, number>();
-  #checking = new AbortController();
+  /** The number of times that the student has gone to a gap. */
+  #moves = 0;
+  /** The latest check. `active` resolves when it has ended for the last build, and `all` for the other services too. */
+  #check: { program: Program; stop: AbortController; active: Promise<void>; all: Promise<void> } | undefined;
+  /** The services whose cases have run while they were not active. Each takes a build, so that is done only once. */
+  #checkedServices = new Set<string>();
   #cache: Partial<Record<"active" | "all", { text: string; list: GapList }>> = {};
 
   constructor(
     readonly files: Files,
+    readonly builds: Builds,
     readonly runs: Runs,
     readonly lab: Pick<Lab, "starts" | "services" | "gaps" | "help">,
   ) {
     const services = Object.values(lab.services),
-      ofServices = services.flatMap((service) => service.gaps);
-    this.#starterFiles = [lab.starts[0]!, ...services].flatMap(({ files }) => files);
-    this.#starterGaps = findGaps(this.#starterFiles, (number) => this.helpOf(number)?.test);
+      ofServices = services.flatMap((service) => service.gaps),
+      starterFiles = [lab.starts[0]!, ...services].flatMap(({ files }) => files);
+    this.#runner = new CaseRunner(builds, starterFiles, (number) => this.helpOf(number));
+    this.#starterGaps = findGaps(starterFiles, (number) => this.helpOf(number)?.test);
     this.#rules = [...lab.gaps, ...ofServices.map(({ kinds }) => kinds)];
     runs.due = (tests) => this.#due(tests);
     runs.featured = () => this.inProgress?.test;
     runs.started.on(() => {
       const { number } = this.current() ?? { number: 0 };
       this.#runCounts.set(number, (this.#runCounts.get(number) ?? 0) + 1);
+      if (!this.inProgress) return;
+      this.#verdicts.begun.add(number);
+      void this.check();
     });
     runs.ended.on(() => this.#judgeByTests());
+    builds.built.on((program) => this.#startCheck(program));
+    let before = this.#all;
+    files.changed.on(() => {
+      this.#noteEdit(before);
+      before = this.#all;
+    });
+  }
+
+  /** Records which gaps the files have, and whether the student has just edited the current one. */
+  #noteEdit(before: GapList): void {
+    for (const { number } of this.#all.gaps) this.#known.add(number);
+    const gap = this.current(),
+      earlier = gap && before.find(gap.number);
+    if (!earlier || earlier.within.code === gap.within.code) return;
+    if (this.#all.mayBeAnswered(gap)) this.#verdicts.begun.add(gap.number);
   }
 
   /** The gaps of the Raft and of the active service. */
@@ -96,15 +110,24 @@ export class Gaps {
     return this.#parse("active", this.files.active);
   }
 
+  /** The gaps of the Raft and of all services. */
+  get #all(): GapList {
+    return this.#parse("all", this.files);
+  }
+
+  #listOf(files: readonly SourceFile[]): GapList {
+    return new GapList(files, this.#starterGaps, this.#rules, this.#known);
+  }
+
   /** Returns the gaps in a set of files. The result is cached until the text changes, because every redraw needs it. */
   #parse(key: "active" | "all", { text, list }: { text: string; list: SourceFile[] }): GapList {
-    if (this.#cache[key]?.text !== text)
-      this.#cache[key] = { text, list: new GapList(list, this.#starterGaps, this.#rules) };
+    if (this.#cache[key]?.text !== text) this.#cache[key] = { text, list: this.#listOf(list) };
     return this.#cache[key].list;
   }
-  #isSolved = ({ number, text }: Gap): boolean => this.#accepted[number] === text;
+  #isSolved = (gap: Gap): boolean => this.#verdicts.ticks.has(gap);
   /** Reports whether a gap is judged by its own test cases, rather than by a test of the course. */
-  #hasCases = ({ number }: Gap): boolean => Boolean(this.helpOf(number)?.rows.length) && !this.#untestable.has(number);
+  #hasCases = ({ number }: Gap): boolean =>
+    Boolean(this.helpOf(number)?.rows.length) && !this.#verdicts.untestable.has(number);
 
   helpOf(number: number): Help | undefined {
     return this.lab.help.find(({ gap }) => gap === number);
@@ -112,7 +135,20 @@ export class Gaps {
 
   /** The progress to be stored. */
   get kept(): KeptGaps {
-    return { right: this.#accepted, chosen: this.#chosen, visited: this.#visited };
+    const [begun, known] = [[...this.#verdicts.begun], [...this.#known]];
+    return { ...this.#verdicts.ticks.kept, chosen: this.#chosen, visited: this.#visited, begun, known };
+  }
+
+  /** The numbers of the gaps that a copy of the files would lose, because their package has no gap's comment left. */
+  get unmarked(): readonly number[] {
+    return this.#all.unmarked;
+  }
+
+  /** Sets the gaps from which the files began. Those that have a comment need not be listed. */
+  #setKnown(numbers: readonly number[]): void {
+    this.#known = new Set(numbers);
+    this.#cache = {};
+    for (const { number } of this.#all.gaps) this.#known.add(number);
   }
 
   /**
@@ -120,26 +156,69 @@ export class Gaps {
    * results.
    */
   restore(kept: KeptGaps | undefined): void {
-    if (kept) [this.#accepted, this.#chosen] = [kept.right, kept.chosen];
-    else {
-      this.#chosen = 0;
-      for (const gap of this.#list.gaps) if (this.runs.passed(gap.test)) this.#accepted[gap.number] = gap.text;
-    }
+    this.#setKnown(kept?.known ?? []);
+    this.#chosen = kept?.chosen ?? 0;
+    if (kept) this.#verdicts.ticks = new Ticks(kept);
+    else for (const gap of this.#list.gaps) if (this.#list.changed(gap) && this.runs.passed(gap.test)) this.#tick(gap);
+    this.#verdicts.setBegun(kept?.begun ?? this.#changedIn(this.files.list));
     this.#visited = { ...kept?.visited };
     const current = this.current();
     if (current) this.#visited[this.folderOf(current)] = current.number;
     this.changed.emit();
   }
 
-  /** Goes to the first unsolved gap. Call it after all files have been replaced. */
-  begin(): void {
+  /** Adds the progress of another tab, whose edits the files have just taken over. */
+  merge(other: KeptGaps | undefined): void {
+    const own = this.kept;
+    this.restore({
+      ...own,
+      right: { ...own.right, ...other?.right },
+      functions: { ...own.functions, ...other?.functions },
+      begun: [...own.begun!, ...(other?.begun ?? [])],
+      known: [...own.known!, ...(other?.known ?? [])],
+    });
+  }
+
+  /**
+   * Goes to the first unsolved gap. Call it after all files have been replaced. `known` has the gaps from which the new
+   * files began, if there is a record of that.
+   */
+  begin(known: readonly number[] = []): void {
+    this.#setKnown(known);
     this.#chosen = 0;
     this.#visited = {};
-    this.#answers = new Map();
+    this.#check?.stop.abort();
+    this.isChecking = false;
+    this.#verdicts.forget(this.#starterGaps);
+    this.#verdicts.setBegun(this.#changedIn(this.files.list));
     const next = this.next();
     // A Raft without gaps stays open if the student has only looked at a service.
-    if (next && (next.changed || this.current())) this.go(next.number);
+    if (next && (next.answered || this.current())) this.go(next.number);
     else this.changed.emit();
+  }
+
+  /** Returns the numbers of the gaps in some files whose code differs from the starter's. */
+  #changedIn(files: readonly SourceFile[]): number[] {
+    const all = this.#all,
+      changed = all.gaps.filter((gap) => all.changed(gap) && files.some(({ name }) => name === gap.file));
+    return changed.map(({ number }) => number);
+  }
+
+  /**
+   * Checks the gaps of files that the student has opened. Then it goes to the first unsolved gap, unless the student
+   * has begun to do something else.
+   */
+  async checkOpened(opened: readonly SourceFile[]): Promise<void> {
+    const { files, runs } = this,
+      [text, moves] = [files.text, this.#moves];
+    for (const number of this.#changedIn(opened)) this.#verdicts.begun.add(number);
+    this.#checkedServices.clear();
+    if (!this.#all.gaps.some((gap) => this.#all.mayBeAnswered(gap))) return;
+    await this.check();
+    await this.#check?.all;
+    const isWaiting = files.text === text && this.#moves === moves && runs.idle && !runs.compiling && !runs.selected,
+      next = this.next(this.steps(this.#all));
+    if (isWaiting && next && this.current()?.done) this.go(next.number);
   }
 
   /** Returns the current gap of the open file's folder: the one chosen last, or else the first unsolved one. */
@@ -148,6 +227,11 @@ export class Gaps {
     const steps = all.filter((step) => this.folderOf(step) === folder);
     const find = (number?: number) => steps.find((step) => step.number === number);
     return find(this.#chosen) ?? find(this.#visited[folder]) ?? this.next(steps) ?? steps.at(-1);
+  }
+
+  /** The number of the current gap. In a folder without gaps, the student is beyond all of them. */
+  get #place(): number {
+    return this.current()?.number ?? Infinity;
   }
 
   /** The gap that a run of the chosen part checks: the current one, until it is solved and its test has passed. */
@@ -173,7 +257,7 @@ export class Gaps {
   #due(tests: readonly TestRuns[]): readonly TestRuns[] {
     const steps = this.steps(),
       now = this.current(steps),
-      open = steps.filter((gap) => !gap.changed && gap !== now);
+      open = steps.filter((gap) => gap !== now && (!gap.answered || (gap.number > this.#place && this.fails(gap))));
     const part = (gap: Gap) => this.runs.find(gap.test)?.test.part ?? "";
     const due = tests.filter(({ test }) =>
       steps.some((gap) => gap.test === test.name)
@@ -185,15 +269,17 @@ export class Gaps {
 
   /** Returns the gaps of the Raft and of the active service. */
   steps(list = this.#list): Step[] {
-    return list.gaps.map((gap) => {
-      const changed = list.changed(gap);
-      return { ...gap, rule: this.ruleOf(gap), changed, done: changed && this.#isSolved(gap) };
-    });
+    return list.gaps.map((gap) => ({
+      ...gap,
+      rule: this.ruleOf(gap),
+      answered: !this.isOpen(gap),
+      done: this.#isSolved(gap),
+    }));
   }
 
   /** Returns the gaps of the service in a folder, active or not. The folder "" stands for the Raft itself. */
   stepsIn(folder: string): Step[] {
-    return this.steps(this.#parse("all", this.files)).filter((gap) => this.folderOf(gap) === folder);
+    return this.steps(this.#all).filter((gap) => this.folderOf(gap) === folder);
   }
 
   folderOf({ file }: Pick<Gap, "file">): string {
@@ -221,91 +307,71 @@ export class Gaps {
     if (this.runs.selected?.test.part !== part) this.runs.select(undefined);
   }
 
-  /** Runs the cases of every gap that the student had changed in the last build. The files may be newer by now. */
-  async check(program: Pick<Program, "rows">, builds: LastBuild): Promise<void> {
-    const list = new GapList(builds.builtFiles, this.#starterGaps, this.#rules);
-    const gaps = list.gaps.filter((gap) => list.changed(gap) && this.helpOf(gap.number)?.rows.length);
-    this.#checking.abort();
-    this.#checking = new AbortController();
-    const { signal } = this.#checking;
-    this.isChecking = gaps.length > 0;
-    if (gaps.length === 0) {
-      [this.#answers, this.#untestable] = [new Map(), new Map()];
-      return;
-    }
-    const answers = await this.#runCases(gaps, program, builds, signal).catch(() => undefined);
+  /** Builds the files if necessary, and runs the cases of the Raft's gaps and of the active service's. */
+  async check(): Promise<void> {
+    const before = this.#check;
+    await this.builds.build();
+    // A new program has started its check already.
+    if (before && this.#check === before && this.builds.bytes) this.#startCheck(before.program);
+    await this.#check?.active;
+  }
+
+  #startCheck(program: Program): void {
+    this.#check?.stop.abort();
+    const stop = new AbortController(),
+      active = this.#checkBuild(program, stop.signal);
+    this.#check = { program, stop, active, all: active.then(() => this.#checkOtherServices(stop.signal)) };
+  }
+
+  /** Checks the gaps of the last build. The files may be newer by now. */
+  async #checkBuild(program: Program, signal: AbortSignal): Promise<void> {
+    this.isChecking = true;
+    await this.#runCases(this.builds.builtFiles, () => true, signal, program);
     if (signal.aborted) return;
     this.isChecking = false;
-    if (!answers) return this.changed.emit();
-    this.#answers = new Map(
-      gaps.flatMap(({ number, text }) => {
-        const found = answers.find(({ gap }) => gap === number),
-          rows = found && this.#rowsToShow(found, list);
-        return rows ? [[number, { gap: number, rows, text }]] : [];
-      }),
-    );
-    const unanswered = gaps.map(({ number }) => number).filter((number) => !this.#answers.has(number));
-    this.#untestable = new Map(unanswered.map((number) => [number, answers.find(({ gap }) => gap === number)?.crash]));
-    const wrong = list.gaps.filter((gap) => this.#failingCase(gap));
-    for (const gap of gaps) {
-      const row = this.#failingCase(gap);
-      const needs = this.helpOf(gap.number)!.needs ?? [];
-      const elsewhere = row?.code && list.at(row.code);
-      if (!this.#answers.has(gap.number)) continue;
-      if (!row) this.#accepted[gap.number] = gap.text;
-      // A solved gap stays solved if its failing case may be caused by another gap.
-      else if (!wrong.some(({ number }) => needs.includes(number)) && (!elsewhere || elsewhere.number === gap.number))
-        delete this.#accepted[gap.number];
-    }
     this.#judgeByTests();
+    this.checked.emit();
   }
 
-  /**
-   * Returns the answers to some gaps' cases. A gap must not fail for a bug elsewhere. So the cases of a service may
-   * have to run on the reference Raft, whose variables they set, and those of any gap with the given functions as they
-   * were. Of several answers for a gap, the first one counts.
-   */
+  /** Checks the answers in services that are not active, which an opened file may have. */
+  async #checkOtherServices(signal: AbortSignal): Promise<void> {
+    const { files, builds } = this,
+      lacksVerdict = (gap: Gap) => this.#all.mayBeAnswered(gap) && !this.#isSolved(gap) && !this.fails(gap);
+    for (const folder of files.present) {
+      const isIn = (gap: Pick<Gap, "file">) => this.folderOf(gap) === folder,
+        isBuilt = builds.builtFiles.some(({ name }) => isIn({ file: name }));
+      if (signal.aborted || isBuilt || this.#checkedServices.has(folder)) continue;
+      if (!this.#all.gaps.some((gap) => isIn(gap) && lacksVerdict(gap))) continue;
+      await this.#runCases(files.buildOf(folder).list, isIn, signal);
+      if (!signal.aborted) this.#checkedServices.add(folder);
+      this.changed.emit();
+    }
+  }
+
+  /** Runs the cases of the wanted gaps in the files of one program, and ticks those that pass. */
   async #runCases(
-    gaps: readonly Gap[],
-    program: Pick<Program, "rows">,
-    builds: LastBuild,
+    files: readonly SourceFile[],
+    isWanted: (gap: Gap) => boolean,
     signal: AbortSignal,
-  ): Promise<GapAnswers[]> {
-    const restored = withGivenFunctions(builds.builtFiles, this.#starterFiles),
-      own = await program.rows(gaps, signal),
-      raft = this.stepsIn(""),
-      isRaftSolved = raft.length > 0 && raft.every(({ done }) => done);
-    const needsReference = ({ number }: Gap) => {
-      const answers = own.find(({ gap }) => gap === number);
-      return !answers || (!this.#areRight(answers) && !isRaftSolved);
-    };
-    const ofService = gaps.filter((gap) => this.folderOf(gap) !== "");
-    const onReference = ofService.some(needsReference)
-      ? await builds.onReference((other) => other.rows(ofService, signal))
-      : [];
-    const answers = [...(onReference ?? []), ...own];
-    const failing = gaps.filter(({ number }) => {
-      const first = answers.find(({ gap }) => gap === number);
-      return first && !this.#areRight(first);
-    });
-    if (!restored || failing.length === 0) return answers;
-    const isOfService = failing.every((gap) => ofService.includes(gap));
-    const asGiven = await builds
-      .onVariant(restored, isOfService, (other) => other.rows(failing, signal, gaps))
-      .catch(() => undefined); // the answers of the student's own program still stand
-    return [...(asGiven ?? []).filter((found) => this.#areRight(found)), ...answers];
+    program?: Program,
+  ): Promise<void> {
+    const list = this.#listOf(files),
+      wanted = list.gaps.filter(isWanted),
+      isShown = ({ number }: Gap) => this.#verdicts.begun.has(number);
+    const isDue = (gap: Gap) => list.mayBeAnswered(gap) || (isShown(gap) && gap.number === this.#place),
+      gaps = wanted.filter((gap) => this.helpOf(gap.number)?.rows.length && isDue(gap));
+    const raft = this.stepsIn(""),
+      isRaftSolved = raft.length > 0 && raft.every(({ done }) => done),
+      isOfService = (gap: Gap) => this.folderOf(gap) !== "",
+      run = { files, list, gaps, program, isShown, isOfService, isRaftSolved, signal };
+    const answers = gaps.length > 0 ? await this.#runner.run(run).catch(() => undefined) : [];
+    if (!answers || signal.aborted) return;
+    this.#verdicts.forget(wanted);
+    this.#verdicts.record(gaps, answers, list);
   }
 
-  #areRight({ gap, rows }: GapAnswers): boolean {
-    return this.helpOf(gap)!.rows.every(({ paper }, i) => rows[i]?.you === paper);
-  }
-
-  /** Returns the answers of a gap to show, or undefined if they do not allow a verdict. */
-  #rowsToShow({ gap, rows, crash }: GapAnswers, list: GapList): Answers["rows"] | undefined {
-    if (!crash) return rows.length === this.helpOf(gap)!.rows.length ? rows : undefined;
-    // Other code runs during a gap's cases too, such as the ticker. If that crashes, the gap stays unchecked.
-    if (crash.calls.every((call) => list.at(call)?.number !== gap)) return undefined;
-    return [...rows, { you: "crashes", why: `This case ends your program with “${crash.message}”.` }];
+  #tick(gap: Gap): void {
+    this.#verdicts.ticks.add(gap, this.#all.starterOf(gap));
   }
 
   /**
@@ -314,11 +380,11 @@ export class Gaps {
    */
   #judgeByTests(): void {
     const list = this.#list,
-      suspects = this.runs.brokenRules.flatMap((breach) => this.#suspects(breach, list));
+      suspects = this.runs.brokenRules.flatMap((breach) => this.#suspects(breach));
     for (const gap of list.gaps) {
       if (this.#hasCases(gap)) continue;
-      if (suspects.some(({ number }) => number === gap.number)) delete this.#accepted[gap.number];
-      else if (list.changed(gap) && this.#passesTests(gap)) this.#accepted[gap.number] = gap.text;
+      if (suspects.some(({ number }) => number === gap.number)) this.#verdicts.ticks.remove(gap);
+      else if (list.changed(gap) && this.#passesTests(gap)) this.#tick(gap);
     }
     this.changed.emit();
   }
@@ -332,13 +398,13 @@ export class Gaps {
 
   /** Reports whether the cases of a gap could not run in the last build. */
   isUnchecked({ number }: Gap): boolean {
-    return this.#untestable.has(number);
+    return this.#verdicts.untestable.has(number);
   }
 
   /** Says why a gap is unchecked, and what to do. */
   whyUnchecked(gap: Gap): string {
-    const crash = this.#untestable.get(gap.number);
-    if (crash) return `Code outside this gap ends your program with “${crash.message}”. Run a test to see where.`;
+    const crash = this.#verdicts.untestable.get(gap.number);
+    if (crash) return `Code outside this gap ends your program: ${crash.message}. Run a test to see where.`;
     const needs = this.folderOf(gap)
       ? "They need the given names in the service, and run it on the lab's Raft, which lacks methods that you added."
       : "They need the given names of the functions and variables.";
@@ -347,28 +413,22 @@ export class Gaps {
 
   /** Returns the cases of a gap, with the answers of the student's code if it has run. */
   cases(gap: Gap): Case[] {
-    const help = this.helpOf(gap.number),
-      answers = this.#answers.get(gap.number);
-    return (help?.rows ?? []).map((row, i) => {
-      const answer = answers?.rows[i];
-      if (!answer) return row;
-      const tried = { ...row, ...answer, right: answer.you === row.paper };
-      return answers.text === gap.text ? tried : { ...row, previous: tried };
-    });
+    return this.#verdicts.cases(gap);
   }
 
-  #failingCase(gap: Gap): Case | undefined {
-    return this.cases(gap).find(({ right }) => right === false);
+  /** Reports whether a gap is unsolved, and its code has failed a case. */
+  fails(gap: Gap): boolean {
+    return !this.#isSolved(gap) && this.#verdicts.failingCase(gap) !== undefined;
   }
 
   /** Returns an unsolved gap that fails its own cases, and on which the cases of this gap depend. */
   wrongPrerequisite(gap: Gap): Gap | undefined {
     const needs = this.helpOf(gap.number)?.needs ?? [],
       needed = this.#list.gaps.filter(({ number }) => needs.includes(number)),
-      wrong = needed.filter((other) => !this.#isSolved(other) && this.#failingCase(other));
+      wrong = needed.filter((other) => this.fails(other));
     if (this.#isSolved(gap)) return wrong[0];
     // Two unsolved gaps can depend on each other. The earlier one goes first, unless its case panics in the later one.
-    const code = this.#failingCase(gap)?.code,
+    const code = this.#verdicts.failingCase(gap)?.code,
       panickedIn = code && this.#list.at(code)?.number;
     return wrong.find(({ number }) => number < gap.number || number === panickedIn);
   }
@@ -379,16 +439,22 @@ export class Gaps {
     return gaps.filter((gap) => !this.#isSolved(gap));
   }
 
-  /** The first gap that fails one of its cases, or the gap that makes it fail. */
+  /**
+   * The first gap that fails one of its cases, or the gap that makes it fail. A gap after the current one waits until
+   * the student gets there.
+   */
   get wrong(): Gap | undefined {
-    const first = this.#unsolved.find((gap) => this.#failingCase(gap));
-    return first && (this.wrongPrerequisite(first) ?? first);
+    const first = this.#unsolved.find((gap) => this.fails(gap));
+    return first && first.number <= this.#place ? (this.wrongPrerequisite(first) ?? first) : undefined;
   }
 
-  /** The first case of an unsolved gap that failed in the last run, even if the gap has been edited since. */
+  /** The first case that an answer failed in the last run, even if the gap has been edited since. */
   get lastFailedCase(): { gap: Gap; row: Case } | undefined {
-    const results = this.#unsolved.flatMap((gap) => this.cases(gap).map((row) => ({ gap, row: row.previous ?? row })));
-    return results.find(({ row }) => row.right === false);
+    for (const gap of this.#unsolved) {
+      const row = this.#verdicts.lastFailedCase(gap);
+      if (row) return { gap, row };
+    }
+    return undefined;
   }
 
   /** The one-line verdict while a gap fails its cases, or "". It takes precedence over any tests that pass. */
@@ -406,12 +472,11 @@ export class Gaps {
   /** Returns the hints revealed so far, the solution if it was revealed, and whether more help is available. */
   hints(gap: Gap): { hints: readonly string[]; answer: string; more: boolean } {
     const { number } = gap;
-    const now = this.isOpen(gap) ? "You have not changed this gap yet. " : "";
     const help = this.helpOf(number);
     const asked = this.#hintCounts.get(number) ?? 0;
     const stuck = (this.#runCounts.get(number) ?? 0) >= triesBeforeSolution;
     return {
-      hints: help && asked > 0 ? [now + help.hint] : [],
+      hints: help && asked > 0 ? [help.hint] : [],
       answer: help && asked > 1 ? help.answer : "",
       more: help !== undefined && (asked < 1 || (asked < 2 && stuck)),
     };
@@ -422,22 +487,29 @@ export class Gaps {
     this.changed.emit();
   }
 
-  /** Reports whether a gap still has its starter code. */
+  /** Reports whether a gap has no answer yet: see Step.answered. */
   isOpen(gap: Gap): boolean {
-    return !this.#list.changed(gap);
+    return !this.#isSolved(gap) && !(this.#verdicts.begun.has(gap.number) && this.#all.changed(gap));
   }
+
+  /** Reports whether the student has come to a gap, has passed it over, or is about to go there. */
+  #isReached({ number }: Gap): boolean {
+    return number <= this.#place || this.#verdicts.begun.has(number) || number === this.next()?.number;
+  }
+
   ruleOf({ number }: Gap): string {
     return this.helpOf(number)?.rule ?? "";
   }
 
-  #suspects(breach: BrokenRule, list = this.#list): Gap[] {
-    return list.suspects(breach, (gap) => this.#hasCases(gap) && this.#isSolved(gap));
+  #suspects(breach: BrokenRule): Gap[] {
+    const isRuledOut = (gap: Gap) => this.#hasCases(gap) && this.#isSolved(gap);
+    return this.#list.suspects(breach, isRuledOut, (gap) => this.isOpen(gap));
   }
 
   /** Returns the gap that caused a violation, or undefined if that is uncertain. */
   suspect(breach: BrokenRule): Gap | undefined {
     const [gap, another] = this.#suspects(breach);
-    return another ? undefined : gap;
+    return gap && !another && this.#isReached(gap) ? gap : undefined;
   }
 
   /**
@@ -450,7 +522,8 @@ export class Gaps {
       enclosing = shown?.code && !shown.finding?.certain && this.#list.at(shown.code);
     // Raft tests run no service code, and any service fails on a Raft that does not replicate.
     if (wrong && (!this.folderOf(wrong) || (service && this.runs.replicates))) return wrong;
-    if (enclosing && !(this.#hasCases(enclosing) && this.#isSolved(enclosing))) return enclosing;
+    const isRight = enclosing && this.#hasCases(enclosing) && this.#isSolved(enclosing);
+    if (enclosing && !isRight && this.#isReached(enclosing)) return enclosing;
     return broken ? this.suspect({ test: test.name, rule: broken }) : undefined;
   }
 
@@ -459,8 +532,13 @@ export class Gaps {
    * next run.
    */
   go(number: number): void {
-    const gap = this.#parse("all", this.files).gaps.find((found) => found.number === number);
+    const gap = this.#all.find(number);
     if (!gap) return;
+    this.#moves++;
+    // A gap that the student has only checked, without an answer, is left behind without a verdict.
+    const { begun } = this.#verdicts,
+      stay = this.#all.gaps.filter((other) => begun.has(other.number) && (other === gap || !this.isOpen(other)));
+    this.#verdicts.setBegun(stay.map((other) => other.number));
     this.files.choose(gap.file); // also activates the gap's service and its tests
     this.#visited[this.folderOf(gap)] = number;
     const lines = this.files.read(gap.file)!.split("\n");

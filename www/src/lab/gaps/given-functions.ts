@@ -3,7 +3,7 @@
 import type { SourceFile } from "../editor/source";
 
 /** Matches a function of one line, or a longer one up to its end or to its first gap. */
-const givenPart = /^func .*\}$|^func [^]*?(^\}|\/\/ GAP )/gm;
+const givenPart = /^func .*\}$|^func [^]*?(^\}|\/\/ GAP \d+)/gm;
 
 /** Returns the files with the starter's code in each given function, or undefined if the student has changed none. */
 export function withGivenFunctions(
@@ -12,14 +12,15 @@ export function withGivenFunctions(
 ): SourceFile[] | undefined {
   const restored = files.map(({ name, text }) => {
     const given = starter.find((file) => file.name === name)?.text.match(givenPart) ?? [],
-      restore = (part: string) => given.find((other) => headOf(other) === headOf(part)) ?? part;
+      restore = (part: string) => given.find((other) => boundsOf(other) === boundsOf(part)) ?? part;
     return { name, text: text.replace(givenPart, restore) };
   });
   return codeOf(restored) === codeOf(files) ? undefined : restored;
 }
 
-function headOf(part: string): string {
-  return part.slice(0, part.indexOf(" {"));
+/** Returns how a part begins and ends. If a gap's comment was deleted, its answer cannot be told from given code. */
+function boundsOf(part: string): string {
+  return part.slice(0, part.indexOf(" {")) + (/GAP \d+$/.exec(part)?.[0] ?? "");
 }
 
 /** Returns the text of some files without comments and white space. */

@@ -5,7 +5,7 @@ import type { Model } from "../model";
 import { sentences } from "../results/verdict";
 import type { Runs } from "../run/runs";
 import type { TestRuns } from "../run/test-runs";
-import type { Gaps } from "./gaps";
+import type { Gap, Gaps } from "./gaps";
 import { sharded } from "./services";
 
 const doesNotCompile = "The code does not compile";
@@ -87,7 +87,7 @@ function recordFailures(model: Model): void {
   };
   for (const emitter of [runs.changed, gaps.changed, builds.changed, lastingErrors.changed]) emitter.on(recordSoon);
   document.addEventListener("visibilitychange", recordSoon);
-  model.checked.on(judge);
+  gaps.checked.on(judge);
   builds.changed.on(() => builds.failed && judge());
 }
 
@@ -118,7 +118,7 @@ export function failureOf({ runs, gaps, builds, lastingErrors }: Model): Failure
   if (!test?.shown) return undefined;
   const { diagnosis, finding, line } = test.shown;
   const gap = gaps.blamed(test);
-  const untouched = gap && gaps.isOpen(gap) ? `Gap ${gap.number} is not filled in yet. ` : "";
+  const untouched = gap && gaps.isOpen(gap) && !isLater(gap, gaps) ? `Gap ${gap.number} is not filled in yet. ` : "";
   return {
     title: `${test.test.name} ${test.onlyFindings ? "passes, with a finding" : "fails"}`,
     why: untouched + sentences(diagnosis?.text ?? line),
@@ -126,12 +126,14 @@ export function failureOf({ runs, gaps, builds, lastingErrors }: Model): Failure
   };
 }
 
-/** Reports whether a test belongs to a gap that the student has neither reached nor changed. */
+function isLater({ number }: Gap, gaps: Gaps): boolean {
+  return number > (gaps.current()?.number ?? Infinity);
+}
+
+/** Reports whether a test belongs to a gap that the student has neither reached nor answered. */
 function isOfLaterGap({ test }: TestRuns, gaps: Gaps): boolean {
-  const steps = gaps.steps(),
-    reached = gaps.current(steps)?.number ?? Infinity,
-    gap = steps.find((step) => step.test === test.name);
-  return gap !== undefined && gap.number > reached && !gap.changed;
+  const gap = gaps.steps().find((step) => step.test === test.name);
+  return gap !== undefined && isLater(gap, gaps) && !gap.answered;
 }
 
 /** Returns the failed tests of the chosen part and of earlier ones. */

@@ -86,7 +86,7 @@ export class DebugMode {
     const { gaps } = this,
       gap = gaps.blamed(test);
     // A correct service can fail on a Raft with unfilled gaps.
-    if (test.service && gaps.stepsIn("").some(({ changed }) => !changed)) return;
+    if (test.service && gaps.stepsIn("").some(({ answered }) => !answered)) return;
     if (test.failed && !test.filesChanged && !gaps.wrong && !(gap && gaps.isOpen(gap))) this.open();
   }
 
@@ -97,9 +97,9 @@ export class DebugMode {
   #startOf(recording: Recording): Start {
     const { gaps } = this,
       start = recordedStart(recording);
-    const isUnreached = (gap: Step | undefined) => gap && !gap.changed && gap.number > gaps.next()!.number;
+    const isUnreached = (gap: Step | undefined) => gap && !gap.answered && gap.number > gaps.next()!.number;
     if (!start.code || !isUnreached(gaps.at(start.code))) return start;
-    const isUnsolved = (gap: Step | undefined) => gap?.changed && !gap.done;
+    const isUnsolved = (gap: Step | undefined) => gap?.answered && !gap.done;
     return recording.chain?.find(({ code }) => code && isUnsolved(gaps.at(code))) ?? {};
   }
 

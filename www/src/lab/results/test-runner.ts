@@ -13,6 +13,7 @@ import type { Model } from "../model";
 import { type GuidedService, nextService } from "../gaps/services";
 import { raceNote } from "../races/race-note";
 import { runLimit, silenceLimit } from "../run/program";
+import { hasPassedPart, nextGap } from "./next-step";
 import type { TestPanel } from "./test-panel";
 import type { TestRuns } from "../run/test-runs";
 import { testList } from "./test-list";
@@ -213,7 +214,7 @@ export class TestRunner extends HTMLElement {
 
   #draw(): void {
     const { runs } = this.#model,
-      { part, chosen, idle, planned, done, compiling, complete } = runs,
+      { part, idle, planned, done, compiling, complete } = runs,
       refused = !compiling && this.#model.builds.notRunReason;
     const gap = this.#model.gaps.inProgress,
       isFolded = gap !== undefined && runs.selected === undefined && idle && !this.#wantsTests;
@@ -246,8 +247,7 @@ export class TestRunner extends HTMLElement {
     this.#bar.max = Math.max(1, planned);
     this.#bar.value = idle ? this.#bar.max : done;
     this.#bar.hidden = idle;
-    const passed = runs.due(chosen).every((test) => test.passedEveryTime && !test.filesChanged);
-    this.#drawNext(idle && !compiling && !wrong && passed);
+    this.#drawNext();
     const next = this.#next.hidden ? "" : ` ${this.#next.textContent}`;
     say(this.#announcement, idle && !compiling ? text + next : "");
     // Only one button is primary: the button in the "You have written Raft." banner, or else Next, or else Run.
@@ -258,11 +258,10 @@ export class TestRunner extends HTMLElement {
 
   /** Offers what comes after the chosen part: the next gap, the next part, all parts, a service, or many
    * seeds. */
-  #drawNext(passed: boolean): void {
-    const { runs, gaps } = this.#model;
-    // A service's gaps come after the Raft's last part, even if the student has already looked at them.
-    const raftIsNext = runs.raft.some(({ test }) => test.part === runs.next);
-    this.#nextGap = passed ? gaps.next(raftIsNext ? gaps.stepsIn("") : gaps.steps()) : undefined;
+  #drawNext(): void {
+    const { runs, gaps } = this.#model,
+      passed = hasPassedPart(this.#model);
+    this.#nextGap = nextGap(this.#model);
     const all = runs.all.every((test) => test.passedEveryTime);
     const here = this.#nextGap !== undefined && this.#nextGap.number === gaps.current()?.number;
     const service = this.#nextService;

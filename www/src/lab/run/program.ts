@@ -124,10 +124,11 @@ export interface RaceRun {
   unchecked?: string;
 }
 
-/** The student's code in a gap. */
+/** The student's code in a gap, and the number of its cases. */
 export interface GapCode {
   number: number;
   text: string;
+  cases: number;
 }
 
 /** The answers to a gap's cases or, if the cases have ended the program, the crash. */
@@ -137,19 +138,30 @@ export interface GapAnswers extends Answers {
 
 export interface Crash {
   message: string;
-  /** The calls of the goroutine that has crashed, without the line that has started it. */
+  /** The calls of the goroutine that has crashed, without the line that has started it. Only Go's runtime lists them. */
   calls: { file: string; line: number }[];
 }
 
-/** Reads a crash from what Go's runtime has printed. The first stack trace is that of the goroutine that crashed. */
-function crashIn(errors: string): Crash | undefined {
-  const message = /^(panic|fatal error): .*/m.exec(errors)?.[0],
-    trace = /^goroutine \d+.*\n((?!created by ).+\n)*/m.exec(errors)?.[0] ?? "";
+/** Matches the browsers' errors for a stack overflow, which they notice before Go does. */
+const stackOverflow = /Maximum call stack size exceeded|too much recursion/;
+
+/** Says why a program has ended early. The first stack trace that Go prints is that of the goroutine that crashed. */
+function crashOf(end: Exit): Crash {
+  const errors = end.errors.text,
+    message = /^(panic|fatal error): .*/m.exec(errors)?.[0];
+  if (end.loops) return { message: "a loop never ends", calls: [] };
+  if (stackOverflow.test(errors)) return { message: "a function keeps calling itself", calls: [] };
+  if (message === undefined) {
+    // The time that log.Fatal prints is a virtual one.
+    const last = firstLine(errors.trim().split("\n").at(-1)!).replace(/^[\d/]+ [\d:.]+ /, "");
+    return { message: last ? `it exits after printing “${last}”` : `it exits with status ${end.code}`, calls: [] };
+  }
+  const trace = /^goroutine \d+.*\n((?!created by ).+\n)*/m.exec(errors)?.[0] ?? "";
   const calls = [...trace.matchAll(/([^/\s]+\.go):(\d+)/g)].map(([, file, line]) => ({
     file: file!,
     line: Number(line),
   }));
-  return message === undefined ? undefined : { message, calls };
+  return { message, calls };
 }
 
 /** Reports whether a run has a failure or a finding to show. */
@@ -256,16 +268,18 @@ export class Program {
 
   /**
    * Runs the cases of some gaps. A gap is omitted if the student's code lacks a function that its cases call. A panic
-   * in one of the student's goroutines ends the program. That gap's answers then end before the case that crashed, and
-   * the later gaps run in a new program.
+   * in one of the student's goroutines ends the program, and so does log.Fatal. That gap's answers then end before the
+   * case that crashed, and the later gaps run in a new program.
    */
   async rows(gaps: readonly GapCode[], signal: AbortSignal, all = gaps): Promise<GapAnswers[]> {
     const gapTexts = Object.fromEntries(all.map(({ number, text }) => [number, text]));
     const end = await this.#start({ rows: gaps.map(({ number }) => number), gapTexts }, signal);
     const answers: GapAnswers[] = read<Answers[]>(end, "rows") ?? [];
-    const crash = crashIn(end.errors.text);
-    if (!crash || end.code === 0) return answers;
-    const crashed = answers.pop() ?? { gap: gaps[0]!.number, rows: [] },
+    if (end.stopped && !end.loops) throw new Error(end.stopped);
+    const isComplete = ({ gap, rows }: Answers) => rows.length >= (gaps.find((one) => one.number === gap)?.cases ?? 0);
+    if (end.code === 0 && !end.loops && answers.every(isComplete)) return answers;
+    const crash = crashOf(end),
+      crashed = answers.pop() ?? { gap: gaps[0]!.number, rows: [] },
       later = gaps.filter(({ number }) => number > crashed.gap);
     return [...answers, { ...crashed, crash }, ...(later.length > 0 ? await this.rows(later, signal, all) : [])];
   }

@@ -7,6 +7,7 @@ import type { SourceFile } from "../editor/source";
 import { foldersIn, sourcesIn, type NamedFile } from "./dropped";
 import { maxFileSize, type InputFile } from "./reader";
 import { isWholeRaft } from "./whole-raft";
+import { gapsInNote } from "./work";
 import { previousWork, type Workspace } from "./workspace";
 
 /** A notice names at most this many of the imported files. */
@@ -71,13 +72,15 @@ export class Importer {
         if (backup === "refused") return;
         for (const file of found) files.write(file.name, file.text);
         files.choose(found[0]!.name);
+        void gaps.checkOpened(found);
         const words = [`Imported ${namesOf(found)}.`, ...(backup === "kept" ? [previousWork] : []), ...notes];
         if (notes.length > 0) this.workspace.sayUntilDismissed(words.join(" "));
         else this.workspace.say(words.join(" "), true);
         this.#isWholeRaft = duplicates; // do not offer the replacement again
       };
       if (whole || alone) {
-        const backup = await this.workspace.replaceRaft(found, `before ${name}`, `This is ${name}.`, notes);
+        const opened = { files: found, gaps: given.flatMap(({ content }) => gapsInNote(content)) };
+        const backup = await this.workspace.replaceRaft(opened, `before ${name}`, `This is ${name}.`, notes);
         if (backup === "refused") return;
         files.activate(serviceIn(found, files.services));
         if (!gaps.current()) runs.choose(runs.parts[0]!);

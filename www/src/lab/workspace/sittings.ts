@@ -16,7 +16,8 @@ export function endedSitting(stored: Stored, lab: Pick<Lab, "tests" | "services"
   if (editedAt !== undefined && Date.now() - editedAt < pause) return undefined;
   const archive = writeArchive(files);
   if (lab.starts.some((start) => writeArchive(start.files) === archive)) return undefined;
-  return { at: editedAt ?? Date.now(), why: `as you left it (${summary(results, lab)})`, archive, sitting: true };
+  const why = `as you left it (${summary(results, lab)})`;
+  return { at: editedAt ?? Date.now(), why, archive, gaps: stored.gaps?.known, sitting: true };
 }
 
 /** Describes results, as in "part A: 3 passed; part B: 7 passed, 3 failed". */

@@ -88,7 +88,8 @@ export class Sync {
         this.known.pending = { id, files };
         return { work: saved, versions };
       }
-      versions.push({ at: Date.now(), why: "from another tab", archive: this.known.text, conflict: id });
+      const gaps = stored!.gaps?.known;
+      versions.push({ at: Date.now(), why: "from another tab", archive: this.known.text, gaps, conflict: id });
       // If this transaction fails, the next one must find the conflict again.
       const agreed = stored!.files.filter(({ name }) => !conflicts.includes(name));
       this.setBase(agreed, stored);

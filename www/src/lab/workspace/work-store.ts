@@ -18,6 +18,8 @@ export interface Version {
   at: number;
   why: string;
   archive: string;
+  /** KeptGaps.known of that work. Older versions did not store it. */
+  gaps?: readonly number[] | undefined;
   /** The part whose tests this version has passed. */
   part?: string;
   /** The id of the conflict in which this version was the other tab's. */

@@ -3,7 +3,7 @@ import { test } from "node:test";
 
 import example from "../../../../raft/lab/tool/submission/testdata/saved.json";
 import { inflate } from "../../ui/bytes";
-import { pack, writeArchive } from "./work";
+import { gapsInNote, pack, withGapsNote, writeArchive } from "./work";
 
 test("a saved Raft keeps lines that look like txtar file markers", () => {
   assert.equal(writeArchive(example.files), example.saved);
@@ -24,4 +24,11 @@ test("a link contains the saved text in compressed form", async () => {
   assert.equal(new TextDecoder().decode(await inflate(bytes, 1 << 20)), example.saved);
   await assert.rejects(inflate(bytes, 10), /too much/);
   await assert.rejects(inflate(bytes.slice(0, -9), 1 << 20));
+});
+
+test("a saved file lists the gaps that have lost their comments, and otherwise has no note", () => {
+  const archive = writeArchive([{ name: "raft.go", text: "package raft // 7\n" }]),
+    gapsOf = (text: string) => gapsInNote(new TextEncoder().encode(text));
+  assert.deepEqual(gapsOf(withGapsNote(archive, [1, 2, 16])), [1, 2, 16]);
+  assert.deepEqual([withGapsNote(archive, []), gapsOf(archive)], [archive, []]);
 });

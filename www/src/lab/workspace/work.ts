@@ -8,6 +8,9 @@ import type { SourceFile } from "../editor/source";
 const escapeNote = "In these files, a line that begins with \\-- stands for one that begins with --.";
 const noNewlineNote = "There is no line end after the last line of ";
 
+/** This note lists gaps that have lost all their comments. The decoder ignores it. */
+const gapsNote = "These files began from the lab's gaps ";
+
 /** Matches a file marker, escaped or not. */
 const fileMarker = /^\\*-- .*\S.* --[ \t]*$/s;
 
@@ -34,6 +37,23 @@ export function writeArchive(files: readonly SourceFile[]): string {
     open.map(({ name }) => `${noNewlineNote}${name}\n`).join("") +
     files.map((file) => `-- ${file.name} --\n${written(file.text)}${open.includes(file) ? "\n" : ""}`).join("")
   );
+}
+
+/** Adds the note about some gaps to an archive, if there are any. */
+export function withGapsNote(archive: string, gaps: readonly number[]): string {
+  return gaps.length > 0 ? `${gapsNote}${gaps.join(",")}\n${archive}` : archive;
+}
+
+/** Returns the gaps that the note at the beginning of a file lists. */
+export function gapsInNote(content: Uint8Array): number[] {
+  const maxNote = 200,
+    beginning = new TextDecoder().decode(content.subarray(0, maxNote));
+  return beginning.startsWith(gapsNote) ? readGaps(beginning.slice(gapsNote.length).split("\n")[0]!) : [];
+}
+
+/** Reads a list such as "1,2,3". */
+export function readGaps(list: string): number[] {
+  return list.match(/\d+/g)?.map(Number) ?? [];
 }
 
 /** Compresses files for a link's fragment. */

@@ -19,7 +19,7 @@ import type { Model } from "../model";
 import { folderOfGap, guidedServices, partOf } from "../gaps/services";
 import type { Reader } from "./reader";
 import type { SourceFile } from "../editor/source";
-import { pack, writeArchive } from "./work";
+import { pack, withGapsNote, writeArchive } from "./work";
 import { endedSitting } from "./sittings";
 import { Sync } from "./sync";
 import { fileOfMake } from "./whole-raft";
@@ -39,6 +39,12 @@ const linkNoticeKey = "tabraft/link-notice";
 const beforeLink = "before a link was opened";
 export const previousWork = "Your previous work is under File, Earlier versions.";
 export const fileName = "myraft.txtar";
+
+/** Files that replace the student's. `gaps` has the gaps from which they began, if there is a record of that. */
+export interface GivenFiles {
+  files: readonly SourceFile[];
+  gaps?: readonly number[] | undefined;
+}
 
 /** The status that `tabraft lab serve` reports for its folder. */
 interface Folder {
@@ -180,7 +186,7 @@ export class Workspace {
     if (codeOf === "" || this.#isStartingAfresh) return false;
     this.#isStartingAfresh = true;
     const backup = await this.#replace(
-      () => this.lab.starts[0]!.files,
+      () => this.lab.starts[0]!,
       `by ${codeOf}, before a new student began`,
       "You have started afresh.",
     );
@@ -212,13 +218,13 @@ export class Workspace {
   }
 
   /** Replaces all files, unless they cannot be kept as an earlier version. */
-  async #replace(files: () => readonly SourceFile[], why: string, words: string): Promise<Backup> {
+  async #replace(given: () => GivenFiles, why: string, words: string): Promise<Backup> {
     const backup = await this.keepVersion(why);
     if (backup === "refused") return backup;
-    const next = files();
-    this.model.files.replace(next, fileOfMake(next));
+    const { files, gaps } = given();
+    this.model.files.replace(files, fileOfMake(files));
     this.model.runs.clear();
-    this.model.gaps.begin();
+    this.model.gaps.begin(gaps);
     this.#sayReplaced(words, backup);
     this.#showLinkNotice(false);
     return backup;
@@ -229,7 +235,7 @@ export class Workspace {
    * packages that they import, but are inactive until they are opened.
    */
   async replaceRaft(
-    given: readonly SourceFile[],
+    { files: given, gaps: known = [] }: GivenFiles,
     why: string,
     words: string,
     notes: readonly string[] = [],
@@ -246,11 +252,14 @@ export class Workspace {
         (file) => services.includes(file) || (needed.has(folderOf(file.name)) && isMissing(folderOf(file.name))),
       );
     };
-    const backup = await this.#replace(() => [...given, ...kept()], why, words);
+    const keptGaps = folders.flatMap((folder) => gaps.stepsIn(folder).map(({ number }) => number));
+    const all = () => ({ files: [...given, ...kept()], gaps: [...known, ...keptGaps] }),
+      backup = await this.#replace(all, why, words);
     if (backup === "refused") return backup;
     if (folders.includes(files.folder)) gaps.resume("");
     if (folders.includes(files.service)) files.activate(serviceIn(given, files.services));
     if (folders.length + notes.length > 0) this.#sayKept([this.notice.textContent, ...notes].join(" "), folders);
+    void gaps.checkOpened(given);
     return backup;
   }
 
@@ -273,21 +282,31 @@ export class Workspace {
     if (folders.length === 0) return this.sayUntilDismissed(words);
     const list = new Intl.ListFormat("en").format(folders.map((folder) => `${folder}/`));
     const others = () => this.editor.edited.filter(({ name }) => !folders.includes(this.model.files.folderOf(name)));
-    const remove = () => void this.#replace(others, `with ${list}`, `The files in ${list} were removed.`);
+    const remove = async () => {
+      const rest = () => ({ files: others(), gaps: this.model.gaps.kept.known });
+      await this.#replace(rest, `with ${list}`, `The files in ${list} were removed.`);
+      await this.model.gaps.checkOpened(others());
+    };
     const keep = button("Keep them", () => this.say(""));
-    this.say(`${words} Your files in ${list} were kept. `, false, keep, " ", button("Remove them", remove));
+    this.say(
+      `${words} Your files in ${list} were kept. `,
+      false,
+      keep,
+      " ",
+      button("Remove them", () => void remove()),
+    );
   }
 
   /** Replaces the Raft by one of the lab's starts: 0 is the Raft with gaps, and 1 the skeleton. */
   async startOver(start: number): Promise<void> {
     const { title, files } = this.lab.starts[start]!;
-    await this.replaceRaft(files, `before ${title}`, "You have started over.");
+    await this.replaceRaft({ files }, `before ${title}`, "You have started over.");
   }
 
-  async openLink(files: readonly SourceFile[]): Promise<Backup> {
-    const backup = await this.replaceRaft(files, beforeLink, "This code came from a link.");
+  async openLink(given: GivenFiles): Promise<Backup> {
+    const backup = await this.replaceRaft(given, beforeLink, "This code came from a link.");
     if (backup === "kept") {
-      this.#sayKept("", this.#servicesBesides(files));
+      this.#sayKept("", this.#servicesBesides(given.files));
       this.#showLinkNotice(true);
     }
     return backup;
@@ -316,7 +335,7 @@ export class Workspace {
     if (gap) gaps.go(gap);
     else gaps.resume(folder);
     const steps = gaps.stepsIn(folder);
-    if (steps.length === 0 || steps.some(({ changed }) => changed) || this.#introduced.has(folder)) return;
+    if (steps.length === 0 || steps.some(({ answered }) => answered) || this.#introduced.has(folder)) return;
     this.#introduced.add(folder);
     showIntroduction(folder);
   }
@@ -390,7 +409,7 @@ export class Workspace {
   }
 
   async #addVersion(version: Version): Promise<void> {
-    await this.#store.addVersion(version);
+    await this.#store.addVersion({ ...version, gaps: this.model.gaps.kept.known });
     this.#channel?.postMessage("version");
     await this.#loadVersions();
   }
@@ -402,7 +421,8 @@ export class Workspace {
 
   async restore(version: Version): Promise<void> {
     const files = await this.#filesOf(version);
-    if (files) await this.replaceRaft(files, "before an earlier version", "This is the earlier version.");
+    if (!files) return;
+    await this.replaceRaft({ files, gaps: version.gaps }, "before an earlier version", "This is the earlier version.");
   }
 
   /** Shows the changes since a version. */
@@ -490,7 +510,7 @@ export class Workspace {
       files.update(merged);
       if (runs.idle && !debug.active && files.text === writeArchive(stored.files))
         runs.restore(stored.results, runs.selected?.test.id ?? "");
-      gaps.restore({ ...gaps.kept, right: { ...gaps.kept.right, ...stored.gaps?.right } });
+      gaps.merge(stored.gaps);
     }
     this.#storedState = this.#state;
     this.#sayConflict(stored);
@@ -546,10 +566,12 @@ export class Workspace {
             this.say(now ? now.problem : "The lab's server is not responding. Is tabraft lab serve still running?");
             return;
           }
+          const isFirst = this.folder === "";
           this.folder = now.folder;
           servePlan(now.tells ?? []);
           this.model.files.replace(now.files, this.model.files.open, true);
           this.say(`Showing the files in ${now.folder}. Edit them in your own editor: every save is compiled here.`);
+          if (isFirst) void this.model.gaps.checkOpened(now.files);
           resolve();
           reloaded();
         }),
@@ -569,14 +591,21 @@ export class Workspace {
     );
   }
 
+  /** The text of a saved file. */
+  get archive(): string {
+    return withGapsNote(this.model.files.text, this.model.gaps.unmarked);
+  }
+
   download(): void {
-    download(fileName, this.model.files.text, "text/plain");
+    download(fileName, this.archive, "text/plain");
     this.say(`Saved. Drop ${fileName} on this page to continue elsewhere, or run: tabraft lab run ${fileName}`, true);
   }
 
   /** Copies a link to all files. `run` adds a test and its seed to the link, as in "test=Backup2B&seed=3&". */
   async copyLink(run = ""): Promise<void> {
-    const link = pack(this.model.files.list).then((work) => `${at("lab/")}#${run}work=${work}`);
+    const { files, gaps } = this.model,
+      known = gaps.unmarked.length > 0 ? `known=${gaps.unmarked.join(",")}&` : "";
+    const link = pack(files.list).then((work) => `${at("lab/")}#${run}${known}work=${work}`);
     const held = run ? "your files, this test and its seed" : "all of your files";
     if (await copyWhenReady(link))
       this.say(`The link is copied. It contains ${held} (${(await link).length} characters).`, true);
