@@ -3,6 +3,7 @@
 import type { EditedFile } from "../editor/files";
 import type { KeptGaps } from "../gaps/gaps";
 import type { StoredResult } from "../run/test-runs";
+import type { LinkedCode } from "./linked-code";
 
 export interface Work {
   files: EditedFile[];
@@ -17,6 +18,8 @@ export interface Work {
   gaps?: KeptGaps;
   /** The time at which all files were last replaced, in ms since 1970, and the notice that was shown. */
   replaced?: { at: number; words: string };
+  /** The code that came from links. Older versions did not store it. */
+  linked?: LinkedCode;
 }
 
 /** The stored work, and the id of the page that stored it. */

@@ -28,6 +28,9 @@ export interface Version {
   sitting?: true;
 }
 
+/** Names a version whose code came from a link, and was replaced by another link's without an edit. */
+export const fromLink = "from a link";
+
 /**
  * What became of the work before a change. Starter files need no version. After "refused", which the page has already
  * explained, the work must stay as it is.
@@ -136,7 +139,7 @@ export class WorkStore implements SharedStore {
     this.#hasReportedLoss = false;
   }
 
-  /** Stores a version of the work, unless it equals the newest stored version. */
+  /** Stores a version of the work, unless the newest stored version has its text and its reason. */
   addVersion(version: Version): Promise<void> {
     return this.#database.run("readwrite", (store) => putVersions(store, [version]));
   }
@@ -181,20 +184,21 @@ function putVersions(store: IDBObjectStore, added: readonly Version[]): void {
 }
 
 /** Reports whether a version adds nothing to the one before it. */
-function repeats(version: Version, last: Version): boolean {
+export function repeats(version: Version, last: Version): boolean {
   if (version.archive !== last.archive || version.conflict) return false;
-  // A version that is looked up by its reason is not replaced by a sitting's.
-  return version.sitting ?? (version.part === last.part && !last.sitting);
+  // Versions are looked up by their reason, except those of sittings.
+  return version.sitting ?? version.why === last.why;
 }
 
 /**
  * Returns the versions to delete from a list that begins with the oldest. The latest pass of each part stays. Sittings
- * have a limit of their own, so they push out no other version.
+ * have a limit of their own, so they push out no other version, and neither does the code of earlier links.
  */
 export function surplus(all: readonly Version[]): Version[] {
   const sittings = all.filter(({ sitting }) => sitting),
     others = all.filter(({ sitting }) => !sitting);
   const earlierPasses = all.filter(({ part }, i) => part && all.slice(i + 1).some((later) => later.part === part));
-  const expendable = [...earlierPasses, ...others.filter(({ part }) => !part)];
+  const earlierLinks = others.filter(({ why }) => why === fromLink).slice(0, -1);
+  const expendable = [...new Set([...earlierLinks, ...earlierPasses, ...others.filter(({ part }) => !part)])];
   return [...sittings.slice(0, -maxSittings), ...expendable.slice(0, Math.max(0, others.length - maxVersions))];
 }

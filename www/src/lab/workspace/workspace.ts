@@ -14,6 +14,7 @@ import { causeOf, NewerData } from "./indexed-db";
 import { folderOf } from "./file-names";
 import { follow } from "./follow";
 import { showIntroduction } from "../gaps/introduction";
+import { type LinkedCode, unedited, withLink } from "./linked-code";
 import { lossNotice } from "./loss-notice";
 import type { Model } from "../model";
 import { folderOfGap, guidedServices, partOf } from "../gaps/services";
@@ -23,7 +24,7 @@ import { pack, withGapsNote, writeArchive } from "./work";
 import { endedSitting } from "./sittings";
 import { Sync } from "./sync";
 import { fileOfMake } from "./whole-raft";
-import { type Backup, displacedService, stash, stashed, type Version, WorkStore } from "./work-store";
+import { type Backup, displacedService, fromLink, stash, stashed, type Version, WorkStore } from "./work-store";
 import type { Stored, Work } from "./stored-work";
 import type { Lab } from "../protocol";
 
@@ -91,6 +92,7 @@ export class Workspace {
   #noticeTimer = 0;
   /** When all files were last replaced, and the notice that was shown then. */
   #replaced: Work["replaced"];
+  #linked: LinkedCode = {};
   #storageFailed = false;
   #isStartingAfresh = false;
   #explainedSaving = false;
@@ -138,6 +140,7 @@ export class Workspace {
       gaps: gaps.kept,
       selected: runs.selected?.test.id ?? "",
       ...(this.#replaced && { replaced: this.#replaced }),
+      linked: this.#linked,
     };
   }
 
@@ -210,6 +213,7 @@ export class Workspace {
     this.model.runs.restore(work.results, work.selected);
     this.model.gaps.restore(work.gaps);
     this.#replaced = work.replaced;
+    this.#linked = work.linked ?? {};
   }
 
   /** Schedules a save. */
@@ -225,6 +229,7 @@ export class Workspace {
     this.model.files.replace(files, fileOfMake(files));
     this.model.runs.clear();
     this.model.gaps.begin(gaps);
+    this.#linked = {};
     this.#sayReplaced(words, backup);
     this.#showLinkNotice(false);
     return backup;
@@ -284,7 +289,9 @@ export class Workspace {
     const others = () => this.editor.edited.filter(({ name }) => !folders.includes(this.model.files.folderOf(name)));
     const remove = async () => {
       const rest = () => ({ files: others(), gaps: this.model.gaps.kept.known });
+      const linked = this.#linked;
       await this.#replace(rest, `with ${list}`, `The files in ${list} were removed.`);
+      this.#linked = linked;
       await this.model.gaps.checkOpened(others());
     };
     const keep = button("Keep them", () => this.say(""));
@@ -304,18 +311,41 @@ export class Workspace {
   }
 
   async openLink(given: GivenFiles): Promise<Backup> {
-    const backup = await this.replaceRaft(given, beforeLink, "This code came from a link.");
+    const { files } = this.model,
+      linked = unedited(this.#linked, files),
+      isGiven = (folder: string) => given.files.some(({ name }) => files.folderOf(name) === folder),
+      replaced = ["", ...files.present.filter(isGiven)];
+    const why = replaced.every((folder) => folder in linked) ? fromLink : beforeLink,
+      backup = await this.replaceRaft(given, why, "This code came from a link.");
     if (backup === "kept") {
+      this.#linked = withLink(linked, replaced, files, this.versions.find((version) => version.why === why)!.at);
       this.#sayKept("", this.#servicesBesides(given.files));
       this.#showLinkNotice(true);
     }
     return backup;
   }
 
+  /** Brings back the student's own code in each folder that links have replaced. */
   async #undoLink(): Promise<void> {
-    const version = this.versions.find(({ why }) => why === beforeLink);
-    if (version) await this.restore(version);
-    else this.say("That version is no longer among File, Earlier versions.");
+    const { files, gaps } = this.model,
+      linked = this.#linked,
+      own: SourceFile[] = [],
+      known: number[] = [];
+    for (const folder of new Set(["", ...Object.keys(linked)])) {
+      // An older version of this page kept no record of its link.
+      const isOwn = ({ at, why }: Version) => (linked[folder] ? at === linked[folder].own : why === beforeLink),
+        version = this.versions.find(isOwn);
+      if (!version) return this.say("That version is no longer among File, Earlier versions.");
+      const earlier = await this.#filesOf(version);
+      if (!earlier) return;
+      own.push(...earlier.filter(({ name }) => !linked[folder] || files.folderOf(name) === folder));
+      known.push(...(version.gaps ?? []));
+    }
+    const restored = new Set(own.map(({ name }) => files.folderOf(name))),
+      others = files.list.filter(({ name }) => !restored.has(files.folderOf(name)));
+    for (const folder of files.present.filter((folder) => !restored.has(folder)))
+      known.push(...gaps.stepsIn(folder).map(({ number }) => number));
+    await this.#restoreFiles({ files: [...own, ...others], gaps: known });
   }
 
   #showLinkNotice(shown: boolean): void {
@@ -421,8 +451,11 @@ export class Workspace {
 
   async restore(version: Version): Promise<void> {
     const files = await this.#filesOf(version);
-    if (!files) return;
-    await this.replaceRaft({ files, gaps: version.gaps }, "before an earlier version", "This is the earlier version.");
+    if (files) await this.#restoreFiles({ files, gaps: version.gaps });
+  }
+
+  async #restoreFiles(given: GivenFiles): Promise<void> {
+    await this.replaceRaft(given, "before an earlier version", "This is the earlier version.");
   }
 
   /** Shows the changes since a version. */
