@@ -82,3 +82,18 @@ func TestRestoreItBringsBackTheStudentsOwnLatestWork(t *testing.T) {
 	open(graded, "graded laterDatabase")
 	restore("latest laterDatabase")
 }
+
+func TestLinkKeepsTheFilesOfAServedFolder(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	s := newStudent(t)
+	url, _ := startLab(t, s.folder)
+	b := startBrowser(t, browserOptions{})
+	link := b.openLab(url).copyLink()
+	s.write("later.go", "package textbook // saved after the link\n")
+	tb := b.open(link)
+	waitText(t, tb, ".from-link:not([hidden])", "The link has other code than myraft", loadTimeout)
+	waitTrue(t, tb, "the folder's files, without an editor or an offer to restore", loadTimeout,
+		`lab.save().includes("saved after the link") && document.querySelector("code-editor").readOnly &&
+			!document.body.innerText.includes("Restore it")`)
+}

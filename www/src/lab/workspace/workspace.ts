@@ -102,7 +102,7 @@ export class Workspace {
   /** A link replaces the work without asking, so neither another notice nor a reload removes this one. */
   readonly linkNotice = h(
     "p",
-    { class: "notice-line from-link", role: "status", hidden: !rememberedInTab()[linkNoticeKey] },
+    { class: "notice-line from-link", role: "status", hidden: showsFolder() || !rememberedInTab()[linkNoticeKey] },
     `This code came from a link. ${previousWork} `,
     button("Restore it", () => void this.#undoLink()),
     " ",
@@ -311,6 +311,10 @@ export class Workspace {
   }
 
   async openLink(given: GivenFiles): Promise<Backup> {
+    if (showsFolder()) {
+      this.#keepFolder();
+      return "not needed";
+    }
     const { files } = this.model,
       linked = unedited(this.#linked, files),
       isGiven = (folder: string) => given.files.some(({ name }) => files.folderOf(name) === folder),
@@ -323,6 +327,16 @@ export class Workspace {
       this.#showLinkNotice(true);
     }
     return backup;
+  }
+
+  /** Says that a link's code was not opened. The notice for the folder's next save must not replace this one. */
+  #keepFolder(): void {
+    const words = `The link has other code than ${this.folder}. This page keeps showing and testing your files. `;
+    this.linkNotice.replaceChildren(
+      words,
+      button("Dismiss", () => this.#showLinkNotice(false)),
+    );
+    this.linkNotice.hidden = false;
   }
 
   /** Brings back the student's own code in each folder that links have replaced. */
