@@ -1,6 +1,6 @@
 // Passes a compiled program from the editor to a room's tabs, which forward it to other browsers. The IndexedDB
-// database "tabraft-program" holds two programs: the latest from this browser's editor, and the latest received from
-// another browser.
+// database "tabraft-program" holds three programs: the latest from this browser's editor, the latest received from
+// another browser, and the demo.
 
 import { at } from "../../ui/site";
 import { Database } from "../workspace/indexed-db";
@@ -15,6 +15,8 @@ export interface Packed {
   room: string;
   /** True if the program comes from the editor of this browser. */
   own: boolean;
+  /** True for the reference sharded service. Older versions did not store it. */
+  demo?: boolean;
   /** The number of servers that the program is meant for. Older versions did not store it. */
   seats?: number;
   /** The number of the first gap that is unsolved in the program's Raft, if it has one. */
@@ -37,10 +39,38 @@ const replyTimeout = 400;
 const database = new Database("tabraft-program", "program");
 const openChannel = () => new BroadcastChannel("tabraft-lab");
 
+/** Stores a program. A room that has taken one of the editor's never replaces a later one. */
 export function storeProgram(program: Packed): Promise<void> {
+  const key = program.own ? "last" : program.demo ? "demo" : "guest";
   return database.run("readwrite", (store) => {
-    store.put(program, program.own ? "last" : "guest");
+    const request = store.get(key);
+    request.onsuccess = () => {
+      const stored = request.result as Packed | undefined;
+      if (!program.own || !stored || stored.number <= program.number) store.put(program, key);
+    };
   });
+}
+
+/** What a room's tab is to run, by its address. */
+export interface Wanted {
+  /** The room's address after the #. */
+  room: string;
+  /** Set if the editor has opened the tab: the number of the last program that it had sent until then. */
+  after?: number | undefined;
+  /** Set for any other new room: the number of the program in the room from which it was opened, or 0. */
+  like?: number | undefined;
+}
+
+/** Returns the program that a tab offers its room. `stored` has the newest first. */
+export function programFor({ room, after, like }: Wanted, stored: readonly Packed[]): Packed | undefined {
+  const ofRoom = stored.find((program) => program.room === room),
+    own = stored.find((program) => program.own);
+  if (ofRoom) return ofRoom;
+  // An earlier program was meant for a tab that was blocked or closed.
+  if (after !== undefined) return own && own.number > after ? own : undefined;
+  if (like === undefined) return undefined;
+  // A guest gets more rooms with the host's program. A student gets the editor's, also from the demo's menu.
+  return stored.find(({ number, demo }) => number === like && !demo) ?? own ?? stored[0];
 }
 
 /** Returns the stored programs, the newest first. */
@@ -69,7 +99,7 @@ export interface NewTab {
 export async function openRoom(seats: number): Promise<{ room: string; tab?: NewTab }> {
   const last = (await storedPrograms()).find(({ own }) => own);
   if (last?.room && (last.seats ?? seats) === seats && (await isOpen(last.room))) return { room: last.room };
-  const url = at(`lab/room/#new&wait&all&n=${seats}`),
+  const url = at(`lab/room/#new&wait&all&n=${seats}&after=${last?.number ?? 0}`),
     channel = openChannel();
   const opened = new Promise<void>((resolve) => {
     channel.onmessage = ({ data }) => {
@@ -119,21 +149,17 @@ export async function sendProgram(
 }
 
 /**
- * Calls fn when the editor sends a program to one of `rooms`. It also takes the Web Lock that tells the editor that the
+ * Calls fn when the editor has stored a program for one of `rooms`. It also takes the Web Lock that tells the editor that the
  * first of those rooms has an open tab. The room "" stands for the new one that the editor has asked for.
  */
-export function awaitProgram(rooms: () => string[], fn: (program: Packed) => void): void {
+export function awaitProgram(rooms: () => string[], fn: () => void): void {
   const untilTabCloses = () => new Promise(() => {});
   void navigator.locks?.request(lockOf(rooms()[0]!), { mode: "shared" }, untilTabCloses);
   const channel = openChannel();
-  channel.onmessage = async ({ data }: MessageEvent<EditorMessage>) => {
+  channel.onmessage = ({ data }: MessageEvent<EditorMessage>) => {
     if (!rooms().includes(data.room)) return;
-    if (!data.sent) {
-      channel.postMessage("here");
-      return;
-    }
-    const program = (await storedPrograms()).find(({ own, room }) => own && room === data.room);
-    if (program) fn(program);
+    if (data.sent) fn();
+    else channel.postMessage("here");
   };
   if (rooms().includes("")) channel.postMessage("waiting");
 }

@@ -351,6 +351,34 @@ test("the continuous writer reports a lost or duplicated write", async () => {
   mock.timers.reset();
 });
 
+test("a new program clears what was said of the old one, and stops its writer", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const running = (number: number, term: number) => {
+    const one = seat(term, true, []);
+    one.digest!.program.number = number;
+    return { seats: [one] };
+  };
+  // The new program arrives after the finding, or while the writer waits for the read that would make it.
+  for (const isDuringRead of [false, true]) {
+    const { model, update } = setUp(running(1, 1).seats, {
+      answer: (_, command) => {
+        const request = JSON.parse(command) as ClientRequest;
+        if (request.kind === "get" && isDuringRead) update(running(2, 1));
+        return JSON.stringify({ ...request, value: "" });
+      },
+    });
+    for (const term of [2, 3, 4, 5]) update(running(1, term));
+    void model.toggleWriting();
+    for (let i = 0; i < 11; i++) {
+      await new Promise((resolve) => setImmediate(resolve));
+      t.mock.timers.tick(1000);
+    }
+    assert.deepEqual([model.lost !== "", model.unstable], [!isDuringRead, !isDuringRead]);
+    update(running(2, 1));
+    assert.deepEqual([model.lost, model.unstable, model.writing], ["", false, false]);
+  }
+});
+
 test("errors take precedence over advice", () => {
   const { model, update, server } = setUp([seat(1, true), vacant], { signaling: false });
   assert.match(advise(model).text, /needs 1 more .* no signaling server/);

@@ -75,6 +75,8 @@ export class RoomModel {
   lastKnown: (Raft | undefined)[] = [];
   /** The first unsolved gap of the room's Raft. Only the tabs of its author's browser know it. */
   unsolvedGap: number | undefined;
+  /** The number of the program that the room runs, or 0. */
+  program = 0;
   events = new RoomEvents();
   tour = new Tour();
   readonly changed = new Emitter();
@@ -84,8 +86,6 @@ export class RoomModel {
   status: Status = { text: "Joining the room…" };
   /** Identifies the current run of the continuous writer. */
   #writer: object | undefined;
-  /** The number of the program that the room runs. */
-  #program = 0;
   /** For each group, its highest term and the times at which the term rose while there was no fault. */
   #terms: { term: number; rose: number[] }[] = [];
 
@@ -130,6 +130,7 @@ export class RoomModel {
     if ("text" in news) [this.status, this.state] = [news, undefined];
     else this.state = news;
     const { state } = this;
+    this.#followProgram();
     this.sharding = shardingOf(state, this.sharding?.configuration);
     this.groups = this.sharding?.groups ?? (state ? [groupOf(state)] : []);
     this.#terms = this.groups.map(({ seats, running }, i) => {
@@ -147,13 +148,20 @@ export class RoomModel {
     this.changed.emit();
   }
 
+  /** Forgets all that was known of a program once another one runs, which starts empty. */
+  #followProgram(): void {
+    const program = this.own?.program.number ?? this.program;
+    if (program === this.program) return;
+    this.program = program;
+    this.lastKnown = [];
+    this.#terms = [];
+    this.lost = "";
+    this.started = this.sharding = this.#writer = undefined;
+    this.events = new RoomEvents();
+    this.tour = new Tour();
+  }
+
   #followCommands(state: RoomState): void {
-    const program = this.own?.program.number ?? this.#program;
-    if (program !== this.#program) {
-      [this.#program, this.lastKnown, this.started] = [program, [], undefined];
-      this.events = new RoomEvents();
-      this.tour = new Tour();
-    }
     this.lastKnown = this.seats.map(({ digest }, seat) => digest?.raft ?? this.lastKnown[seat]);
     const { running, isolated } = this.groups[0]!,
       { index = 0, seat = -1 } = this.started ?? {};
@@ -166,7 +174,7 @@ export class RoomModel {
   #followTour(state: RoomState): void {
     const before = this.tour.stage;
     this.tour.update(this, state);
-    if (this.tour.stage !== before) this.parts.send(["stage", this.#program, this.tour.stage]);
+    if (this.tour.stage !== before) this.parts.send(["stage", this.program, this.tour.stage]);
   }
 
   /** The latest operations of all clients: pending ones first, then the newest. */
@@ -291,10 +299,12 @@ export class RoomModel {
     this.lost = "";
     const seat = this.#clientSeat,
       keys = raftOf(this.state!, seat)?.database?.shards?.keys;
-    const repeat = async (delay: number, every: number, write: (n: number) => Promise<void>) => {
+    const { program } = this;
+    const repeat = async (delay: number, every: number, write: (n: number) => Promise<string>) => {
       if (delay > 0) await sleep(delay);
       for (let n = 1; this.#writer === writer && n <= maxWrites; n++) {
-        await write(n);
+        const lost = await write(n);
+        if (program === this.program) this.lost ||= lost;
         await sleep(every);
       }
     };
@@ -306,16 +316,18 @@ export class RoomModel {
     this.changed.emit();
   }
 
-  async #put(key: string, n: number): Promise<void> {
+  /** Makes a write, and now and then a read. It returns what that read has found wrong, or "". */
+  async #put(key: string, n: number): Promise<string> {
     await this.ask(`put ${key} ${n}`);
-    if (n % readEvery > 0) return;
+    if (n % readEvery > 0) return "";
     const { value } = await this.ask(`get ${key}`);
-    if (value !== String(n))
-      this.lost ||= `The database lost a write: put ${key} ${n} succeeded, but ${key} is ${value || "empty"}.`;
+    if (value === String(n)) return "";
+    return `The database lost a write: put ${key} ${n} succeeded, but ${key} is ${value || "empty"}.`;
   }
 
-  async #append(key: string, n: number): Promise<void> {
+  /** Like #put, for a database without shards. */
+  async #append(key: string, n: number): Promise<string> {
     await this.ask(n === 1 ? `put ${key} 1` : `append ${key} " ${n}"`);
-    if (n % readEvery === 0) this.lost ||= checkAppends(key, (await this.ask(`get ${key}`)).value, n);
+    return n % readEvery > 0 ? "" : checkAppends(key, (await this.ask(`get ${key}`)).value, n);
   }
 }

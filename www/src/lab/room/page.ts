@@ -47,7 +47,7 @@ export function drawRoom(model: RoomModel, server: RoomServer, expected?: Layout
     h(
       "tabraft-header" as "div",
       { here: "lab", guide: "docs/labs/start/", apart: true },
-      h("header", { role: "none" }, title, h("nav", { class: "actions" }, invite, newRoomMenu())),
+      h("header", { role: "none" }, title, h("nav", { class: "actions" }, invite, newRoomMenu(model))),
     ),
     banner.element,
     h(
@@ -144,10 +144,15 @@ function bannerOf(model: RoomModel): Panel {
   };
 }
 
-/** Returns the menu that opens a new room. Except for the demo, a new room runs this browser's latest program. */
-function newRoomMenu(): HTMLElement {
-  const link = (fields: string, text: string) =>
-    h("a", { href: at(`lab/room/#new&${fields}`), target: "_blank", rel: "noopener" }, text);
+/** Returns the menu that opens a new room. Except for the demo, programFor chooses what that runs. */
+function newRoomMenu(model: RoomModel): HTMLElement {
+  const link = (fields: string, text: string) => {
+    const element = h("a", { target: "_blank", rel: "noopener" }, text),
+      draw = () => set(element, "href", at(`lab/room/#new&${fields}&like=${model.program}`));
+    model.changed.on(draw);
+    draw();
+    return element;
+  };
   return popover(
     "New room",
     link("n=5&all", "5 servers in one tab"),

@@ -16,7 +16,7 @@ import { leaveFrames, signalAddress } from "../../ui/site";
 import { applyTheme } from "../../ui/theme";
 import { joinPrograms } from "../compile/whole-program";
 import type { FromProgram, RoomState, ToProgram } from "./api";
-import { awaitProgram, type Packed, storedPrograms, storeProgram } from "./handover";
+import { awaitProgram, programFor, storedPrograms, storeProgram } from "./handover";
 import { RoomModel } from "./model";
 import { drawRoom } from "./page";
 import { RoomServer, SharedProgram } from "./server";
@@ -29,7 +29,8 @@ const meta = (name: string) =>
 const scripts = Promise.all(["seeded", "exec", "suite"].map(async (name) => (await fetch(meta(name))).text()));
 
 // The fields of the address: "new" creates a room, "wait" expects a program from the editor, "shards" runs the
-// reference sharded service, "all" makes this tab the host, and "server=2" asks for S2.
+// reference sharded service, "all" makes this tab the host, and "server=2" asks for S2. For "after" and "like", see
+// Wanted in handover.ts.
 const fields = linkFields(location.hash);
 const isNew = location.hash === "" || location.hash.startsWith("#new"),
   awaitsEditor = fields.has("wait"),
@@ -150,7 +151,7 @@ function handle(message: FromProgram): void {
       void storedPrograms().then((stored) => {
         const known = stored.find((other) => other.number === number);
         model.unsolvedGap = known?.unsolvedGap;
-        if (!known) return storeProgram({ number, bytes: packed, room: roomId(), own: false });
+        if (!known) return storeProgram({ number, bytes: packed, room: roomId(), own: false, demo });
       });
       break;
     }
@@ -172,18 +173,20 @@ async function enter({ link, ended }: RoomState): Promise<void> {
       .then((program) => send(["offer", Date.now(), program]))
       .catch((error: unknown) => server.stop(`the service could not be loaded (${String(error)}). Reload the tab`));
   }
-  const offer = async (program: Packed) => {
-    if (program.room !== roomId()) await storeProgram({ ...program, room: roomId(), own: true });
+  const numberOf = (field: string) => Number(fields.get(field)) || 0;
+  const offer = async () => {
+    const after = awaitsEditor ? numberOf("after") : undefined,
+      like = isNew && !demo ? numberOf("like") : undefined,
+      program = programFor({ room: roomId(), after, like }, await storedPrograms());
+    if (!program) return;
+    if (program.room !== roomId()) await storeProgram({ ...program, room: roomId() });
     send(["offer", program.number, program.bytes]);
   };
   awaitProgram(
     () => (awaitsEditor && !server.canRun ? [roomId(), ""] : [roomId()]),
-    (program) => void offer(program),
+    () => void offer(),
   );
-  const last = (await storedPrograms()).find(
-    (stored) => stored.room === roomId() || (awaitsEditor ? stored.room === "" : isNew && !demo),
-  );
-  if (last) await offer(last);
+  await offer();
 }
 
 /** Returns the packed program of the reference sharded service. */

@@ -63,6 +63,7 @@ export class RoomServer {
     this.#programNumber = number;
     this.stop("");
     this.#program = undefined;
+    this.printed = { text: "", dropped: 0 };
     try {
       const program = await this.shared.load(number, packed);
       if (this.#programNumber !== number) return; // a newer program has arrived
@@ -92,7 +93,7 @@ export class RoomServer {
         },
         running.signal,
       );
-      if (!this.runs) this.#end(why.line, why.text);
+      if (!this.runs && program === this.#program) this.#end(why.line, why.text);
     } catch (error) {
       if (!running.signal.aborted) this.#end(String(error));
     }
