@@ -78,7 +78,9 @@ func variantWith(t *testing.T, name, folder string, files []pageFile) mutants.Mu
 	variant, reference := mutants.Mutant{Name: name}, filesOf(t, folder)
 	for _, f := range files {
 		file := strings.TrimPrefix(f.Name, folder+"/")
-		variant.Patches = append(variant.Patches, mutants.Patch{File: file, Old: reference[file], New: imports.Replace(f.Text)})
+		if text := imports.Replace(f.Text); text != reference[file] {
+			variant.Patches = append(variant.Patches, mutants.Patch{File: file, Old: reference[file], New: text})
+		}
 	}
 	return variant
 }

@@ -31,7 +31,7 @@ function inFunction(text: string, { gap }: Solution, change: (code: string) => s
  */
 function addStatement(text: string, solution: Solution, statement: string): string {
   const atEnd = (code: string) =>
-    /^func \(.*?\) \w+\(.*\) \{/.test(code) ? `${code.slice(0, -1)}\t${statement}\n}` : code;
+    /^func \([^)]*\) \w+\([^)]*\) \{/.test(code) ? `${code.slice(0, -1)}\t${statement}\n}` : code;
   const firstCase = new RegExp(`${gapPattern(solution).source}(\\tcase .*\\n)?`, "m");
   return inFunction(text, solution, (code) => replaceOnce(atEnd(code), firstCase, (all) => `${all}\t${statement}\n`));
 }

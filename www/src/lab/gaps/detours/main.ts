@@ -9,7 +9,11 @@
 // The gaps' cases are the real ones. A test of the course passes once its gap has the answer, which other tests prove.
 
 import assert from "node:assert/strict";
+import { setMaxListeners } from "node:events";
 import { readFileSync } from "node:fs";
+import process from "node:process";
+import { mock } from "node:test";
+import { setImmediate } from "node:timers/promises";
 
 import { progress, serviceGaps } from "../../../ui/progress";
 import type { SourceFile } from "../../editor/source";
@@ -83,6 +87,14 @@ function openBrowser(): void {
   Object.assign(globalThis, { window: new EventTarget(), document: new EventTarget() });
 }
 
+/** Lets the page finish its work, and then tell the board, for which it sets a timer. */
+async function settle(): Promise<void> {
+  for (let second = 0; second < 3; second++) {
+    await setImmediate();
+    mock.timers.tick(1000);
+  }
+}
+
 /** Returns what the student sees, and what the board is sent. */
 function look(model: Model) {
   const { gaps, files } = model,
@@ -112,11 +124,6 @@ async function take(walk: Walk, programs: Programs, see: (gap: number, when: str
   };
   const model: Model = new Model(lab, programs.forPage(passes)),
     { files, gaps, runs } = model;
-  const settle = async () => {
-    do await new Promise((resolve) => setTimeout(resolve));
-    while (gaps.isChecking);
-    await new Promise((resolve) => setTimeout(resolve)); // the board is told after a timeout
-  };
   files.replace(lab.starts[0]!.files);
   recordProgress(model);
   for (const { gap, file } of solutions) {
@@ -166,7 +173,9 @@ async function takeAll(programs: Programs): Promise<void> {
 
 if (programsFile) {
   const paths = JSON.parse(readFileSync(programsFile, "utf8")) as string[];
-  await takeAll(new Programs(new Map([...parts.keys()].map((key, i) => [key, paths[i]!])), partWith));
-  process.exit(); // the models have timers
-}
-console.log(JSON.stringify([...parts.values()]));
+  const byKey = new Map([...parts.keys()].map((key, i) => [key, paths[i]!])),
+    numbers = solutions.map(({ gap }) => gap);
+  mock.timers.enable({ apis: ["setTimeout", "setInterval"] });
+  setMaxListeners(0); // each queued test listens to one signal
+  await takeAll(new Programs(byKey, numbers, partWith));
+} else console.log(JSON.stringify([...parts.values()]));

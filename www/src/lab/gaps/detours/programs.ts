@@ -23,6 +23,7 @@ export class Programs {
   /** `paths` has the program of each part, by its key. */
   constructor(
     readonly paths: ReadonlyMap<string, string>,
+    readonly gaps: readonly number[],
     readonly partWith: (gap: number, files: readonly SourceFile[]) => Part,
   ) {}
 
@@ -30,11 +31,10 @@ export class Programs {
   #runCases(files: readonly SourceFile[], { rows = [], gapTexts }: RunRequest): Answers[] {
     const paths = rows.map((gap) => this.paths.get(keyOf(this.partWith(gap, files))));
     return [...new Set(paths)].flatMap((path) => {
-      if (!path) throw new Error("the page has built files that the student never had");
       const request = JSON.stringify({ rows: rows.filter((_, i) => paths[i] === path), gapTexts }),
-        key = path + request;
+        key = path! + request;
       if (!this.#answers.has(key)) {
-        const { status, stdout, stderr } = spawnSync(path, { input: `token\n${request}\n`, encoding: "utf8" });
+        const { status, stdout, stderr } = spawnSync(path!, { input: `token\n${request}\n`, encoding: "utf8" });
         if (status !== 0) throw new Error(`${request}: ${stderr}`);
         this.#answers.set(key, JSON.parse([...stdout.matchAll(/^token rows (.*)/gm)].at(-1)![1]!) as Answers[]);
       }
@@ -61,6 +61,9 @@ export class Programs {
         release: () => undefined,
         compileAside: () => Promise.reject(new Error("these programs are not checked for races")),
         compile: async (files) => {
+          // After a failure, the page also tries the given code in place of an answer above a comment.
+          const parts = this.gaps.map((gap) => this.partWith(gap, files)).filter((part) => part.files.length > 0);
+          if (!parts.every((part) => this.paths.has(keyOf(part)))) return { problems: [], took: 0 };
           const program = new TextEncoder().encode(JSON.stringify(files)).buffer as ArrayBuffer;
           return { problems: [], took: 0, program };
         },
