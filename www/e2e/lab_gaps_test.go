@@ -39,3 +39,45 @@ func TestEveryGapOnASmallLaptop(t *testing.T) {
 		tb.eval(`document.querySelector(".expected").scrollIntoView()`, nil) // the next gap must scroll back
 	}
 }
+
+// replaceInFiles replaces the matches of a JavaScript pattern in all of the lab's files.
+func (tb *tab) replaceInFiles(pattern, replacement string) {
+	tb.t.Helper()
+	tb.eval(fmt.Sprintf(`for (const { name, text } of lab.files()) lab.write(name, text.replace(%s, %q))`,
+		pattern, replacement), nil)
+}
+
+// A student checks the first gap before any edit, crashes in it, deletes all comments, and continues in other browsers.
+func TestGapsOfAStudentWhoLeavesThePath(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	site := staticFiles(t)
+	tb := startBrowser(t, browserOptions{}).openLab(site)
+	tb.labPress(".controls", "Check gap 1")
+	waitText(t, tb, ".rows h2", "Gap 1: 2 of 7 cases fail.", labRunTimeout)
+	tb.eval(`lab.write("crash.go", 'package raft\n\nimport "log"\n\n' +
+		'func exit() bool { log.Fatal("no vote"); return false }\n\nfunc again() bool { return !again() }\n')`, nil)
+	for call, why := range map[string]string{"exit()": "exits after printing “no vote”", "again()": "keeps calling itself"} {
+		tb.replaceInFiles(`/grant := .*/`, "grant := "+call)
+		tb.labPress(".controls", "Check gap 1")
+		waitText(t, tb, ".rows[data-state=wrong] .why", why, labBuildTimeout)
+	}
+	tb.replaceInFiles(`/grant := .*/`,
+		"grant := args.Term == rf.currentTerm && (rf.votedFor == nobody || rf.votedFor == args.CandidateId)")
+	tb.replaceInFiles(`"rf.currentTerm = term\n"`, "rf.currentTerm, rf.votedFor = term, nobody\n")
+	tb.replaceInFiles(`/\t\/\/ GAP .*\n(\t\/\/.*\n)*/g`, "")
+	var saved string
+	tb.eval(`lab.save()`, &saved)
+	link := tb.copyLink()
+	for _, open := range []func(*tab){
+		func(other *tab) { other.dropFile("myraft.txtar", []byte(saved)) },
+		func(other *tab) { other.eval(fmt.Sprintf(`location.assign(%q)`, link), nil) },
+	} {
+		other := startBrowser(t, browserOptions{}).openLab(site)
+		open(other)
+		waitText(t, other, ".rows[data-state=wrong] h2", "Gap 2: 2 of 5 cases fail.", labBuildTimeout)
+		other.waitGaps("✓ When to vote, 2 A new term, 3 Count the votes")
+		wantReadable(t, other, "lab, opened work")
+		other.browser.close()
+	}
+}

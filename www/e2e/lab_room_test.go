@@ -243,6 +243,20 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 	testDatabaseInTabs(t, tabs)
 }
 
+func TestRoomRunsTheLatestCodeAfterABlockedTab(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	editor := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
+	editor.eval(`void ([window.allowed, window.open] = [window.open, () => null])`, nil)
+	editor.labPress("header", "Run it in tabs")
+	waitTrue(t, editor, "the first program to be sent", labBuildTimeout, `JSON.parse(localStorage["tabraft.lab"]).inTabs`)
+	editor.replaceInFiles(`"type Raft struct {"`, "type Raft struct {\n\tanother int")
+	editor.eval(`void (window.open = allowed)`, nil)
+	if own, err := editor.runInTabs().labRaft(); own.Variables["another"] != "0" {
+		t.Errorf("the room's Raft has the variables %v (%v)", own.Variables, err)
+	}
+}
+
 // testDatabaseInTabs writes to a student's database from several tabs, also while the leader is cut off. Then it
 // crashes that server and checks that each write took effect once.
 func testDatabaseInTabs(t *testing.T, tabs []*tab) {
