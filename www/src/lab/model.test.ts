@@ -7,6 +7,7 @@ import type { Precompiled } from "./compile/builds";
 import { activityOf, failureOf } from "./gaps/progress";
 import { Model } from "./model";
 import type { Problem, SourceFile } from "./editor/source";
+import { hasPassedPart } from "./results/next-step";
 import { resultsOf } from "./results/verdict";
 import type { StoredResult } from "./run/test-runs";
 import { writeArchive } from "./workspace/work";
@@ -348,6 +349,17 @@ test("a change in a gap gives no verdict until the student works on that gap, ev
   assert.deepEqual(told(), ["Gap 2: 1 of 1 cases fails.", "Gap 2 gets a case wrong"]);
   model.gaps.go(1);
   assert.deepEqual([model.gaps.verdict, model.gaps.fails(model.gaps.steps()[1]!)], ["", true]);
+});
+
+test("a gap that is solved without being opened gets its tick and its test from the same check", async () => {
+  const { model, say, check, ticks } = withCases();
+  model.gaps.go(1);
+  model.runs.choose("");
+  say(1, "yes");
+  say(2, "yes");
+  await check();
+  await settle();
+  assert.deepEqual([ticks(), model.runs.passed("Third"), hasPassedPart(model)], [[true, true], true, true]);
 });
 
 test("gaps and ticks outlast all comments and a reload, but other files have gaps only with a record", async () => {

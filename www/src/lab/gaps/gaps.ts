@@ -79,6 +79,11 @@ export class Gaps {
     this.#starterGaps = findGaps(starterFiles, (number) => this.helpOf(number)?.test);
     this.#rules = [...lab.gaps, ...ofServices.map(({ kinds }) => kinds)];
     runs.due = (tests) => this.#due(tests);
+    runs.casesEnded = async () => {
+      const moves = this.#moves;
+      await this.#check?.active;
+      return moves === this.#moves;
+    };
     runs.featured = () => this.inProgress?.test;
     runs.started.on(() => {
       const { number } = this.current() ?? { number: 0 };

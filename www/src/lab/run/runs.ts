@@ -64,6 +64,8 @@ export class Runs {
   pinned = (): boolean => false;
   /** Filters out the tests that cannot pass yet because of later gaps. */
   due = (tests: readonly TestRuns[]): readonly TestRuns[] => tests;
+  /** Resolves when the gaps' cases have run, which can make more tests due, to whether the gap is still the same. */
+  casesEnded = (): Promise<boolean> => Promise.resolve(false);
   /** Names the test whose result is shown after a run of the part in which none fails. */
   featured = (): string | undefined => undefined;
   /** Emitted when the student asks to see the selected test's result. */
@@ -275,10 +277,22 @@ export class Runs {
     this.#waiting = false;
     if (!program) return [];
     const tests = this.due(this.chosen),
+      { part } = this,
+      casesEnded = this.casesEnded(),
       outcomes = await this.#run(tests, 1);
     if (featured && this.selected?.state === "passed" && tests.includes(this.selected))
       this.select(tests.find(({ test }) => test.name === featured) ?? this.selected);
+    if (outcomes.filter(isClean).length === tests.length)
+      void casesEnded.then((isSameGap) => {
+        if (isSameGap && part === this.part) void this.#runNewlyDue(tests, program);
+      });
     return outcomes;
+  }
+
+  /** Runs the tests of gaps that the student has solved without opening them. `ran` are the tests that have passed. */
+  async #runNewlyDue(ran: readonly TestRuns[], program: Program): Promise<void> {
+    const more = this.due(this.chosen).filter((runs) => !ran.includes(runs));
+    if (more.length > 0 && this.idle && program.text === this.#files.active.text) await this.#run(more, 1);
   }
 
   /** Shows all parts, and runs their tests `times` times. */
