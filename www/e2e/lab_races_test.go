@@ -21,10 +21,23 @@ func (p *pageAPI) runPart(part string) {
 		document.querySelector('.parts [title="Part %s"] small').dataset.state === "passed"`, part))
 }
 
-// writeRaft replaces the files in the editor by the textbook's, with one change.
+// writeRaft replaces the files in the editor by the textbook's, with one change. Written over the starter files, they
+// would be answers to the gaps, so the page first imports them as a Raft of the student's own.
 func (p *pageAPI) writeRaft(name, old, replacement string) {
 	p.t.Helper()
-	for name, text := range textbookWith(p.t, name, old, replacement) {
+	const hasGaps = `document.querySelector(".chapters small").textContent !== ""`
+	var archive strings.Builder
+	files := textbookWith(p.t, name, old, replacement)
+	for _, name := range sortedKeys(files) {
+		fmt.Fprintf(&archive, "-- %s --\n%s", name, files[name])
+	}
+	p.eval(fmt.Sprintf(`if (%s) {
+		const dataTransfer = new DataTransfer();
+		dataTransfer.items.add(new File([%q], "myraft.txtar"));
+		document.dispatchEvent(new DragEvent("drop", { dataTransfer }));
+	}`, hasGaps, archive.String()), nil)
+	waitTrue(p.t, p.tab, "a Raft without gaps", loadTimeout, "!("+hasGaps+")")
+	for name, text := range files {
 		p.eval(fmt.Sprintf("lab.write(%q, %q)", name, text), nil)
 	}
 }

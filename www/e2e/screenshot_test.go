@@ -48,7 +48,7 @@ func TestScreenshot(t *testing.T) {
 		must.Succeed(t, tb.evalWithin(labBuildTimeout, `lab.write("log.go",
 			lab.files().find(({ name }) => name === "log.go").text + "\n"), lab.build()`, nil)) // loads the compiler
 		tb.savePictures("lab", "")
-		tb.writeFiles("", textbookWith(t, "election.go", "lastIndex >= rf.lastIndex()", "lastIndex > rf.lastIndex()"))
+		tb.writeRaft("election.go", "lastIndex >= rf.lastIndex()", "lastIndex > rf.lastIndex()")
 		must.Succeed(t, tb.evalWithin(labBuildTimeout, `(async () => {
 			await lab.build()
 			for (let seed = 1; seed < 50 && (await lab.failures()).length === 0; seed++) await lab.run("ReElection2A", seed)
