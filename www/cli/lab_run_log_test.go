@@ -42,7 +42,7 @@ func TestOnlyTheRunThatWasAskedForWritesFiles(t *testing.T) {
 		{"a delay", "raft", "-seed 3000001 -run Prompt", "10 ms late", withPromptTest(t)},
 		{"a finding", "raft", "-seed 1 -run PersistAll", "from a recorded replay", withFinding()},
 		{"the lab's tests", "raft", "-seed 1 -run Persist1 -builtin -race", "Explaining", withFinding()},
-		{"the detector", "raft", "-seed 1 -run Initial -race", "the lab's race detector", sample.Checkout(t, "../..", "")},
+		{"races", "raft", "-seed 1 -run Initial -race", "lab's race detector", sample.Checkout(t, "../..", "")},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			c.files.With("src/raft/debug.go", debugLogs).With("src/settings.txt", "a run\n")

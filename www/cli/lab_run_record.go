@@ -64,8 +64,8 @@ func (o *labRunOptions) explain(ctx context.Context, report *builder.Report, dir
 		o.printDelayedLine(r, stdout)
 	}
 	if changed := o.files.Changed(); len(changed) > 0 {
-		fmt.Fprintf(stdout, "  Note:     you have saved %s since the run began. This report is about the earlier text.\n",
-			strings.Join(changed, ", "))
+		fmt.Fprintf(stdout, "  Note:     you have saved %s since the run began. "+
+			"This report is about the earlier text.\n", strings.Join(changed, ", "))
 	}
 	if o.verbose {
 		return

@@ -60,7 +60,8 @@ func TestFilesThatAreSavedDuringARunDoNotChangeItsReport(t *testing.T) {
 		}
 		status := Run(t.Context(), []string{"lab", "run", "-seed", "3000003", "-run", "Basic[34]A", dir}, out, errs)
 		for _, want := range []string{
-			"from a recorded replay", "The fault is in the service", "you have saved begun.go, common.go, server.go since",
+			"from a recorded replay", "The fault is in the service",
+			"you have saved begun.go, common.go, server.go since",
 		} {
 			if status != exitFailed || !strings.Contains(out.text.String(), want) {
 				t.Errorf("%s: status %d, and no %q in\n%s%s", name, status, want, &out.text, errs)

@@ -29,7 +29,8 @@ func TestRaceNamesTheStudentsLinesOrSaysThatItIsTheTesters(t *testing.T) {
 	c.lives++
 }`).Write(t)
 	status, out, errs = lab(t, "run", "-race", "-seed", "3000003", "-run", "Background", inTester)
-	if status != exitFailed || !strings.Contains(out, "it lies in the course's tester") || strings.Contains(out, "Code:") {
+	if status != exitFailed || !strings.Contains(out, "it lies in the course's tester") ||
+		strings.Contains(out, "Code:") {
 		t.Errorf("a race of the tester: status %d\n%s%s", status, out, errs)
 	}
 }
@@ -38,7 +39,8 @@ func TestRaceNamesTheStudentsLinesOrSaysThatItIsTheTesters(t *testing.T) {
 func TestFatalErrorNamesNoLineOfTheTester(t *testing.T) {
 	tier.Lab(t)
 	tier.Once(t)
-	dir := sample.Checkout(t, "../..", "").With("src/raft/persister.go", "func (p *Persister) Release() { p.mu.Unlock() }").
+	dir := sample.Checkout(t, "../..", "").
+		With("src/raft/persister.go", "func (p *Persister) Release() { p.mu.Unlock() }").
 		With("src/raft/raft.go", "func release(p *Persister) { p.Release() }").
 		With("src/raft/course_test.go", `func TestByStudent(t *testing.T) { release(&Persister{}) }
 func TestByTester(t *testing.T) { new(Persister).Release() }`).Write(t)

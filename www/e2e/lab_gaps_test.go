@@ -57,7 +57,8 @@ func TestGapsOfAStudentWhoLeavesThePath(t *testing.T) {
 	waitText(t, tb, ".rows h2", "Gap 1: 2 of 7 cases fail.", labRunTimeout)
 	tb.eval(`lab.write("crash.go", 'package raft\n\nimport "log"\n\n' +
 		'func exit() bool { log.Fatal("no vote"); return false }\n\nfunc again() bool { return !again() }\n')`, nil)
-	for call, why := range map[string]string{"exit()": "exits after printing “no vote”", "again()": "keeps calling itself"} {
+	reasons := map[string]string{"exit()": "exits after printing “no vote”", "again()": "keeps calling itself"}
+	for call, why := range reasons {
 		tb.replaceInFiles(`/grant := .*/`, "grant := "+call)
 		tb.labPress(".controls", "Check gap 1")
 		waitText(t, tb, ".rows[data-state=wrong] .why", why, labBuildTimeout)

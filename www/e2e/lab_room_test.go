@@ -249,7 +249,7 @@ func TestRoomRunsTheLatestCodeAfterABlockedTab(t *testing.T) {
 	editor := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
 	editor.eval(`void ([window.allowed, window.open] = [window.open, () => null])`, nil)
 	editor.labPress("header", "Run it in tabs")
-	waitTrue(t, editor, "the first program to be sent", labBuildTimeout, `JSON.parse(localStorage["tabraft.lab"]).inTabs`)
+	waitTrue(t, editor, "the first program", labBuildTimeout, `JSON.parse(localStorage["tabraft.lab"]).inTabs`)
 	editor.replaceInFiles(`"type Raft struct {"`, "type Raft struct {\n\tanother int")
 	editor.eval(`void (window.open = allowed)`, nil)
 	if own, err := editor.runInTabs().labRaft(); own.Variables["another"] != "0" {

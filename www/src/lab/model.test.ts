@@ -284,7 +284,7 @@ test("a gap's own cases decide whether it is solved, even if its test passes", a
   assert.deepEqual(await write("yes", "yes"), [[true, true], 2, undefined]);
 });
 
-/** Returns a model whose four gaps have a case each. Its answer is the argument of the first say in the gap's function. */
+/** Returns a model whose four gaps have a case each. Its answer is the argument of say in the gap's function. */
 function withCases() {
   const answerOf = (gap: number, program: string) =>
     new RegExp(`func gap${gap}\\(\\) \\{[^}]*?say\\((\\w+)`).exec(program)?.[1] ?? "nothing";

@@ -202,8 +202,8 @@ func (p *Package) Build(ctx context.Context, out string) error {
 
 // build compiles the program with an overlay of files, given by their paths in the module. An empty text hides a file.
 //
-// The go command reads a package that is built in place from the disk. So the overlay also gets the earlier text of each
-// file that has been saved since it was read, and the build is repeated if a further one was saved while it ran.
+// The go command reads a package that is built in place from the disk. So the overlay also gets the earlier text of
+// each file that has been saved since it was read, and the build is repeated if a further one was saved while it ran.
 func (p *Package) build(ctx context.Context, out string, overlay map[string]string) error {
 	earlier := p.From.disk.edits(p.Root)
 	for {

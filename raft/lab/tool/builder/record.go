@@ -154,7 +154,8 @@ func (o Options) ReplayIn(program func() (string, error), mode suite.Mode) Repla
 		ctx, cancel := context.WithTimeout(ctx, ReplayLimit)
 		defer cancel()
 		request := runner.Request{Test: test, Seed: seed, Mode: mode, Record: true, Until: until}
-		return runRequest(ctx, &Process{Path: path, Extra: true, KeepOutput: o.KeepOutput}, request, suite.Case{Name: test})
+		process := &Process{Path: path, Extra: true, KeepOutput: o.KeepOutput}
+		return runRequest(ctx, process, request, suite.Case{Name: test})
 	}
 }
 

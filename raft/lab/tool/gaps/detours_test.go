@@ -104,8 +104,8 @@ func labForWalks(t *testing.T) any {
 		}
 		for _, g := range gaps {
 			kinds = append(kinds, object{"kinds": g.Kinds})
-			solutions = append(solutions,
-				object{"gap": len(solutions) + 1, "file": path.Join(folder, g.File), "guess": g.Guess, "answer": g.Text})
+			number, file := len(solutions)+1, path.Join(folder, g.File)
+			solutions = append(solutions, object{"gap": number, "file": file, "guess": g.Guess, "answer": g.Text})
 		}
 		return object{"files": files, "tests": tests, "gaps": kinds}
 	}
@@ -122,6 +122,7 @@ func labForWalks(t *testing.T) any {
 	for _, g := range All() {
 		rules = append(rules, g.Rules)
 	}
-	lab := object{"starts": []object{raft}, "tests": raft["tests"], "services": services, "gaps": rules, "help": Helps()}
+	lab := object{"starts": []object{raft}, "tests": raft["tests"], "services": services, "gaps": rules}
+	lab["help"] = Helps()
 	return object{"lab": lab, "solutions": solutions}
 }

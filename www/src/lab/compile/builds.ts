@@ -176,8 +176,9 @@ export class Builds {
   }
 
   /**
-   * Calls `start` with the program of any files. If `textbook` is set, their service runs on the reference Raft. `start`
-   * must begin its runs at once. The result is undefined if the files do not compile, or if a newer build has ended.
+   * Calls `start` with the program of any files. If `textbook` is set, their service runs on the reference Raft.
+   * `start` must begin its runs at once. The result is undefined if the files do not compile, or if a newer build has
+   * ended.
    */
   async onVariant<T>(
     files: readonly SourceFile[],

@@ -91,7 +91,7 @@ function gapIn(within: GoFunction, { number, title, test }: Pick<Gap, "number" |
   };
 }
 
-/** Returns the gaps of starter files, ordered by number. `testOf` returns the test of a gap whose comment names none. */
+/** Returns the gaps of starter files, ordered by number. `testOf` gives a test that a comment does not name. */
 export function findGaps(files: readonly SourceFile[], testOf?: (gap: number) => string | undefined): Gap[] {
   const gapsIn = (within: GoFunction) =>
     [...within.comments.keys()].map((number) => gapIn(within, { number, title: "", test: testOf?.(number) ?? "" }));
@@ -101,7 +101,7 @@ export function findGaps(files: readonly SourceFile[], testOf?: (gap: number) =>
 
 const packageOf = ({ file }: { file: string }) => file.slice(0, file.lastIndexOf("/") + 1);
 
-/** Returns a starter's gap as it is among the student's functions, or undefined if both it and its function are gone. */
+/** Returns a starter's gap among the student's functions, or undefined if its comment and function are gone. */
 function locate(given: Gap, functions: readonly GoFunction[]): Gap | undefined {
   const isMarked = ({ comments }: GoFunction) => comments.has(given.number),
     named = functions.filter((one) => one.name === given.within.name && packageOf(one) === packageOf(given));

@@ -149,8 +149,8 @@ export async function sendProgram(
 }
 
 /**
- * Calls fn when the editor has stored a program for one of `rooms`. It also takes the Web Lock that tells the editor that the
- * first of those rooms has an open tab. The room "" stands for the new one that the editor has asked for.
+ * Calls fn when the editor has stored a program for one of `rooms`. It also takes the Web Lock that tells the editor
+ * that the first of those rooms has an open tab. The room "" stands for the new one that the editor has asked for.
  */
 export function awaitProgram(rooms: () => string[], fn: () => void): void {
   const untilTabCloses = () => new Promise(() => {});

@@ -138,7 +138,7 @@ export interface GapAnswers extends Answers {
 
 export interface Crash {
   message: string;
-  /** The calls of the goroutine that has crashed, without the line that has started it. Only Go's runtime lists them. */
+  /** The calls of the goroutine that has crashed, without the line that has started it. An exit has none. */
   calls: { file: string; line: number }[];
 }
 
