@@ -235,25 +235,33 @@ func (r *libraryRun) suspend(d *workloadDevice) {
 	must.Succeed(r.t, syscall.Kill(process, syscall.SIGCONT))
 }
 
-// takeOver suspends a page, and opens a second one on its device, which takes the server over and commits a transfer.
-// The first page then resumes, reads at once, and is closed. Firefox's driver cannot open a tab while a process is
-// stopped, so the first device stands in for it.
+// takeOver suspends a page, and opens a second one on its device, which takes the server over. After some commits the
+// first page resumes, reads at once, and is closed. Firefox's driver cannot open a tab while a process is stopped, so
+// the first device stands in for it.
 func (r *libraryRun) takeOver(d *workloadDevice) {
 	if _, isFirefox := d.workloadTab.(*firefoxTab); isFirefox {
 		d = r.devices[0]
 	}
-	old := *d
-	id, process := old.state().ID, old.workloadTab.(*tab).pid()
+	old, id := *d, d.state().ID
+	suspended := old.workloadTab.(*tab)
+	// A page that is stopped within a transaction cannot be taken over, so the room first comes to rest.
+	r.inOthers(nil, "workload.holdCalls()")
+	time.Sleep(3 * time.Second)
 	old.eval("workload.auditOnResume()", nil)
-	must.Succeed(r.t, syscall.Kill(process, syscall.SIGSTOP))
-	resume := func() { _ = syscall.Kill(process, syscall.SIGCONT) } // a failure shows as a page that does not answer
-	// A page that was stopped within a transaction blocks the second one until it resumes.
-	blocked := time.AfterFunc(2*expiryTime, resume)
+	suspended.signal(syscall.SIGSTOP)
+	r.inOthers(d, "workload.releaseCalls()")
+	// If the second page is blocked all the same, the first one resumes before join() gives up.
+	process, began := suspended.pid(), time.Now()
+	early := time.AfterFunc(25*time.Second, func() { _ = syscall.Kill(process, syscall.SIGCONT) })
 	r.beginVisit(d, "")
-	waitTrue(r.t, d, "a transfer of the second page", recoverTimeout, "workload.transfer()")
-	r.t.Logf("visit %s has taken over from visit %s: %v", d.visit.Visit, old.visit.Visit,
-		blocked.Stop() && d.state().ID == id)
-	resume()
+	wasInTime, took := early.Stop(), time.Since(began).Round(time.Second)
+	waitFor(r.t, "a write of the second page", recoverTimeout, func() error {
+		_, err := d.command("put", "available", "")
+		return err
+	})
+	r.t.Logf("visit %s began after %v; in time: %v; same server: %v", d.visit.Visit, took, wasInTime, d.state().ID == id)
+	time.Sleep(3 * time.Second)
+	suspended.signal(syscall.SIGCONT)
 	time.Sleep(3 * time.Second)
 	r.endVisit(&old, old.startClose)
 }

@@ -60,6 +60,19 @@ function setOnline(online) {
   if (online) dispatchEvent(new Event("online"));
 }
 
+// While heldCalls is set, the page's calls to its servers wait in it. They are the only messages that are strings.
+let heldCalls;
+window.Worker = class extends Worker {
+  postMessage(...message) {
+    if (heldCalls && typeof message[0] === "string") heldCalls.push(() => super.postMessage(...message));
+    else super.postMessage(...message);
+  }
+};
+function releaseCalls() {
+  for (const post of heldCalls ?? []) post();
+  heldCalls = undefined;
+}
+
 const cluster = await join({ signal, quorum, ...Object.fromEntries(new URLSearchParams(location.hash.slice(1))) });
 const { device } = cluster.state();
 let isRunning = true,
@@ -68,13 +81,13 @@ let isRunning = true,
   avoidsTable = false;
 cluster.on("end", () => (hasLeft = true));
 
-/** Makes a call, and records it with the fields that it returns, or with the code of its failure. Returns that. */
+/** Makes a call, and records it with the fields that it returns, or with the code of its failure. */
 async function recordCall(kind, call, fields = {}) {
   if (!isRecording) return;
   const event = { kind, visit, began: Date.now(), code: "uncertain", ...fields }; // in case the page ends first
   events.push(event);
   const outcome = await call().catch((error) => ({ code: error.code ?? error.stack }));
-  return Object.assign(event, { ended: Date.now(), code: "" }, outcome);
+  Object.assign(event, { ended: Date.now(), code: "" }, outcome);
 }
 
 async function hold(name, { fence, update }, pick) {
@@ -288,16 +301,22 @@ window.workload = {
   unfinished,
   avoidTable: (avoids) => void (avoidsTable = avoids),
   stop: () => void (isRunning = false),
-  /** Makes the page read first when it resumes from a suspension, as from an overdue timer. */
+  holdCalls: () => void (heldCalls = []),
+  releaseCalls,
+  /**
+   * Makes the page read as soon as it resumes from a suspension, as from an overdue timer. The read comes before the
+   * held calls, because a write among them would find the takeover first.
+   */
   auditOnResume() {
     let ranAt = Date.now();
-    setInterval(() => {
-      if (Date.now() - ranAt > 4000) void audit();
-      ranAt = Date.now();
+    const timer = setInterval(() => {
+      if (Date.now() - ranAt < 4000) return void (ranAt = Date.now());
+      clearInterval(timer);
+      const earlier = heldCalls;
+      heldCalls = undefined;
+      void audit().then(() => earlier.forEach((post) => post()));
     }, 10);
   },
-  /** Resolves to whether a transfer has succeeded. */
-  transfer: async () => (await transfer(() => 0))?.code === "",
   /** Returns the events. The page then makes no further call that they would have to include. */
   takeEvents() {
     isRecording = false;
