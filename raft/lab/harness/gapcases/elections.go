@@ -34,6 +34,10 @@ var elections = []Table{
 			s.Lock()
 			defer s.Unlock()
 			defer s.kill()
+			// If gap 6 accepts an empty log, its own cases fail, and the vote says nothing about this gap.
+			if input.(vote).LastLogIndex == 0 && field(reply, "VoteGranted").Bool() && acceptsEmptyLog(s) {
+				return "no"
+			}
 			granted, vote, from := field(reply, "VoteGranted").Bool(), s.number("votedFor"), input.(vote).CandidateId
 			switch {
 			case granted && vote != from:
@@ -137,6 +141,12 @@ var elections = []Table{
 			})
 		},
 	},
+}
+
+// acceptsEmptyLog reports whether upToDate does so. The caller holds the lock.
+func acceptsEmptyLog(s server) bool {
+	result := s.call("upToDate", 0, 0)
+	return len(result) == 1 && result[0].Kind() == reflect.Bool && result[0].Bool()
 }
 
 // A lastEntry is the term and the index of the last entry in a candidate's log.

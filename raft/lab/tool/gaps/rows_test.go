@@ -162,6 +162,22 @@ func TestPanicKeepsEarlierResults(t *testing.T) {
 	}
 }
 
+func TestFirstGapNeedsTheCheckOfTheLogButNotItsAnswer(t *testing.T) {
+	tier.Lab(t)
+	unchecked := mutants.Mutant{Name: "unchecked", Patches: []mutants.Patch{
+		{File: "election.go", Old: "rf.upToDate(args.LastLogTerm, args.LastLogIndex)", New: "rf.me >= 0"}}}
+	lenient := withAnswers("lenient", map[int]string{6: "\treturn lastIndex >= 0\n"})
+	programs := buildVariants(t, "", []mutants.Mutant{unchecked, lenient})
+	for name, wrong := range map[string]int{"unchecked": 1, "lenient": 6} {
+		answers := runCases(t, programs[name], nil, 1, 6)
+		for _, gap := range []int{1, 6} {
+			if why := whyWrong(gap, answers); (why != "") != (gap == wrong) {
+				t.Errorf("%s, gap %d: %q", name, gap, why)
+			}
+		}
+	}
+}
+
 // gapOf returns a gap by its number.
 func gapOf(number int) Gap { return slices.Concat(All(), Service(), Shards())[number-1] }
 
