@@ -51,8 +51,14 @@ func TestLessonInRealTabs(t *testing.T) {
 		sign(tb, "Without check-quorum")
 	}
 	teacher.front()
+	teacher.view(360, 640, "dark")
 	press() // writes through this tab
 	step(5)
+	waitTrue(t, teacher, "the write itself to be pending, and room for the servers below the lesson", spreadTimeout,
+		`tabraft.log().then((log) => JSON.stringify(log.at(-1)).includes("writer") &&
+			Math.abs(document.querySelector("tabraft-lesson").getBoundingClientRect().top) < 1)`)
+	look(t, teacher, "phone")
+	teacher.view(windowWidth, windowHeight, "light")
 	press() // heals the partition
 	step(6)
 	leader := r.waitCluster(3, tabs...)

@@ -84,6 +84,8 @@ export class LessonGuide extends HTMLElement {
     const name = this.#progress.step?.act?.label;
     if (!name || !live.api) return;
     say(this.#answer, "");
+    // On a small screen, make room for the servers and their logs, where the action has its effect.
+    if (this.getBoundingClientRect().bottom > innerHeight * 0.6) this.scrollIntoView();
     // Show a pending message only if the action does not finish immediately.
     const waiting = window.setTimeout(() => {
       say(this.#answer, `${name}: no answer yet.`);

@@ -97,7 +97,11 @@ const cutThisLeader = (text: string, label: string, change: Partial<Teaching> = 
   text,
   act: {
     label,
-    run: (controls, now) => partition(controls, now, { ...change, checkQuorum: false, groups: [[now.id]] }),
+    run: async (controls, now) => {
+      // Without a client session, the entry that is left pending would be the session's, and not the user's write.
+      if (!isPartitioned(now)) await controls.put("lesson", "begun");
+      return partition(controls, now, { ...change, checkQuorum: false, groups: [[now.id]] });
+    },
   },
   needs: ({ now }) => toleratesFailure(now) && now.role === "leader",
   done: isStaleLeader,
@@ -144,7 +148,7 @@ export const realLessons: Record<number, RealLesson> = {
         text:
           "How many replies does the leader need to commit a write? Guess, then write, and watch the entry " +
           "travel to the other logs.",
-        act: { label: "Write colour = green", run: (controls) => controls.put("colour", "green") },
+        act: { label: "Write color = green", run: (controls) => controls.put("color", "green") },
         needs: (scene) => isWhole(scene) && scene.now.teaching.slow >= 50,
         done: ({ writes }) => writes.length > 0,
       },
@@ -157,8 +161,8 @@ export const realLessons: Record<number, RealLesson> = {
       },
     ],
     seen:
-      "Once a quorum had stored the entry, it was committed. A leader does not wait for the remaining " +
-      "servers, which get the entry anyway.",
+      "Once a quorum had stored the entry, it was committed. The leader counts itself, so among three servers it " +
+      "needs one reply. It does not wait for the remaining servers, which get the entry anyway.",
   },
   [lessonIds["Losing the leader"]]: {
     title: "Losing the leader",
@@ -252,8 +256,8 @@ export const realLessons: Record<number, RealLesson> = {
       {
         text:
           "There are two leaders, in different terms. Write something here. If you like, write something else in a " +
-          "tab on the other side of the partition. Which write survives?",
-        act: { label: "Write here", run: (controls, now) => controls.put("survivor", now.name) },
+          "tab on the other side of the partition. Which side can commit its entry?",
+        act: { label: "Write here", run: (controls, now) => controls.put("writer", now.name) },
         needs: isStaleLeader,
         done: (scene) => isWriteWaiting(scene) && scene.now.lastIndex > scene.now.commitIndex,
       },
@@ -264,7 +268,7 @@ export const realLessons: Record<number, RealLesson> = {
     ],
     seen:
       "The old leader saw the higher term, stepped down and discarded its uncommitted entry, which no " +
-      "client had been promised. A tab that is still waiting retries its write with the new leader.",
+      "client had been promised. A tab that is still waiting sends its write again, as a later entry of the new leader.",
   },
   [lessonIds["The election restriction"]]: {
     title: "The election restriction",
@@ -313,7 +317,7 @@ export const realLessons: Record<number, RealLesson> = {
       ),
       {
         text: "The others may have changed anything by now. Read here. Will the old leader answer from its own copy?",
-        act: { label: "Read colour", run: (controls) => controls.get("colour") },
+        act: { label: "Read color", run: (controls) => controls.get("color") },
         needs: isStaleLeader,
         done: isReadWaiting,
       },
