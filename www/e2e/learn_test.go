@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 
 	"github.com/chromedp/cdproto/cdp"
@@ -332,9 +333,12 @@ func TestLessonAfterOtherMoves(t *testing.T) {
 	tb.view(390, 664, "light")
 	tb.click(".choices button")
 	t.Run("a dead end is explained in sight, and Start over leaves it", func(t *testing.T) {
+		tb.labPress(".tasks", "Hint")
 		tb.eval(`stage.run("heal 1")`, nil)
 		waitText(t, tb, ".tasks .primary", "Start over", spreadTimeout)
-		wantWhole(t, tb, ".hint:not(:empty)")
+		const shown = ".hint:not(:empty, [hidden])"
+		must.Succeed(t, countOf(tb, shown, 1))
+		wantWhole(t, tb, shown)
 		tb.click(".tasks .primary")
 		waitText(t, tb, ".tasks .primary", "Read from S0", spreadTimeout)
 	})

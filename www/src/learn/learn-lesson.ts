@@ -162,7 +162,7 @@ export class LearnLesson extends HTMLElement {
     if (all && document.activeElement === this.#primary) this.#nextLinks.querySelector("a")!.focus();
     this.#primary.hidden = all;
     set(this.#nextLinks, "data-again", !all);
-    this.#hintButton.hidden = this.#hintText.hidden = all;
+    this.#hintButton.hidden = this.#hintText.hidden = all || stuck !== ""; // a hint does not hold at a dead end
     const isNewlyStuck = stuck !== "" && stuck !== this.#stuck.textContent,
       wasRevealed = !this.#explanation.hidden;
     say(this.#stuck, stuck);

@@ -153,7 +153,7 @@ export const realLessons: Record<number, RealLesson> = {
         done: ({ writes }) => writes.length > 0,
       },
       {
-        text: "The entry is in some logs, but it is not committed yet. The leader counts the replies.",
+        text: "The leader counts the replies. An entry is committed as soon as a quorum has stored it.",
         // A leader of a later term may put another entry in its place.
         needs: (scene) => isWhole(scene) && scene.now.term === scene.then.term,
         done: ({ now, then }) =>

@@ -78,7 +78,7 @@ const claims: Record<string, StepClaims> = {
     text: ({ now }) => now.ids.some((id) => now.hasLed(id) && isCutOff(now, id)),
   },
   "How many replies": { event: (facts) => newWrites(facts).length > 0 },
-  "The entry is in some logs": { event: hasNewCommit, text: (facts) => !hasNewCommit(facts) },
+  "The leader counts the replies": { event: hasNewCommit },
   "Write something that must not get lost": { event: hasNewCommit },
   "What gets lost with the leader?": {
     event: ({ now, then }) => {
