@@ -297,6 +297,7 @@ func (inc *incarnation) digest() digest {
 		StorageReport: inc.node.StorageReport(raft.None), Name: view.GivenName(inc.s.id),
 		Connected: max(1, inc.mesh.Connected()), Device: inc.s.device(), Leaving: inc.s.quorum.leaving.Load(),
 		Cluster: st.Cluster, History: inc.histories.own.Load(), Activity: inc.quiet.step.Load()}
+	d.CountsChoices = d.History != nil && !inc.s.cfg.isOld
 	if st.Leader == raft.None {
 		d.Configuration = hex.EncodeToString(st.Configuration.Encode())
 	}

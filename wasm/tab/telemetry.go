@@ -79,6 +79,8 @@ type digest struct {
 	Cluster       uint64          `json:"cluster,omitempty"`
 	History       *lineage.Record `json:"history,omitempty"`
 	Configuration string          `json:"configuration,omitempty"`
+	// CountsChoices is set with History, by the versions in which a choice counts as a write.
+	CountsChoices bool `json:"countsChoices,omitempty"`
 	// Activity is the server's step toward a quiet room. Older versions omit it.
 	Activity activity `json:"activity,omitempty"`
 }
