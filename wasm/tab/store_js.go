@@ -10,6 +10,7 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/input"
 	"tabraft/raft/kv"
+	"tabraft/raft/lineage"
 	"tabraft/raft/node"
 	"tabraft/raft/node/wal"
 	"tabraft/signaling/client"
@@ -237,8 +238,42 @@ func (p syncStorage) Save(s *raft.Save, done func(error)) {
 
 func (h *browserStore) Archive(problem view.Problem, lastIndex uint64) error {
 	h.page.remember(h.meta().Room, raft.None)
-	return h.disk.Put(disk.Server{ID: h.ID(), Room: h.meta().Room, ArchiveReason: string(problem),
-		LastIndex: lastIndex})
+	archives := []disk.Server{{ID: h.ID(), Room: h.meta().Room, ArchiveReason: string(problem), LastIndex: lastIndex}}
+	if problem == view.Discarded || problem == view.Replaced {
+		// People look for their writes in the newest archive, so an outdated copy must not take its place.
+		if complete, ok := h.discardedSuccessor(lastIndex); ok {
+			archives = append(archives, complete)
+		}
+	}
+	return h.disk.Put(archives...)
+}
+
+// discardedSuccessor returns the newest discarded archive, if this stopped server is only an outdated copy of it. The
+// server of a second tab becomes such a copy when its tab is closed.
+func (h *browserStore) discardedSuccessor(lastIndex uint64) (archive disk.Server, ok bool) {
+	_, archives, _ := h.disk.Servers(h.meta().Room) // after any error, the archives just keep their order
+	i := slices.IndexFunc(archives, func(s disk.Server) bool { return s.ArchiveReason == string(view.Discarded) })
+	if i < 0 || archives[i].LastIndex <= lastIndex {
+		return archive, false
+	}
+	records, err := h.disk.Archive(archives[i].ID)
+	if err != nil {
+		return archive, false
+	}
+	defer records.Close()
+	h.log.Close() // the previous incarnation may still be writing
+	own, ownErr := readHistory(h.records)
+	kept, err := readHistory(records)
+	return archives[i], err == nil && ownErr == nil && kept.HasWritesOf(own) && !own.Succeeds(kept)
+}
+
+// readHistory returns the record of a server that is not running.
+func readHistory(from wal.Store) (lineage.Record, error) {
+	meta, _, state, err := readLog(from)
+	if err != nil {
+		return lineage.Record{}, err
+	}
+	return state.history(meta.Cluster).Record, nil
 }
 
 func (h *browserStore) ForceNewCluster(f ForceRequest, lastIndex uint64) error {

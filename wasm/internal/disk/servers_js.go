@@ -219,8 +219,8 @@ func (d *Disk) runAsOwner(body func(t *tx)) error {
 // might otherwise archive a log to which another one is adding.
 func (d *Disk) Put(servers ...Server) error {
 	err := d.runAsOwner(func(t *tx) {
-		for _, s := range servers {
-			s.ChangedAt = Now()
+		for i, s := range servers {
+			s.ChangedAt = Now() + float64(i) // so that Servers lists the last one first
 			d.putServer(t, s)
 		}
 	})

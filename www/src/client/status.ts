@@ -116,7 +116,11 @@ export class Replacements {
     const isReplaced =
       archive !== undefined &&
       (["replaced", "discarded", "founded"].includes(archive.why) || (isMember && state.cluster !== shown!.cluster));
-    if (isReplaced) [this.last, this.#shown] = [archive, undefined];
+    if (isReplaced) {
+      // If the server was an outdated copy of a discarded archive, that archive is listed before the server's own.
+      this.last = state.kept.find((kept) => kept === archive || kept.why === "discarded")!;
+      this.#shown = undefined;
+    }
     if (isMember) this.#shown = state;
     return isReplaced;
   }
