@@ -627,10 +627,10 @@ export interface Tabraft {
    * archive of state().kept in place of the current history.
    *
    * When the histories meet, the one that loses no write joins the other. Otherwise they report a conflict. The
-   * promise resolves when the new cluster is starting. */
+   * promise resolves when the page can commit again. If that takes more than 30 s, it fails with `uncertain`. */
   found(from?: string): Promise<void>;
   /** Resolves a conflict for the whole room: keeps the history `id` of state().conflicts, or by default this page's.
-   * The devices that had another one archive it for a week. */
+   * The devices that had another one archive it for a week. The promise settles like that of found(). */
   choose(id?: string): Promise<void>;
   /** Resolves to the keys of another history, without ephemeral ones. `id` is from state().conflicts or state().kept,
    * or is state().cluster. */

@@ -22,6 +22,7 @@ import { Requests } from "./requests";
 import { deleteMachine } from "./machine/delete";
 import { machine, type Host } from "./machine/machine";
 import { readMachine } from "./machine/read";
+import { untilUsable } from "./next-history";
 import { Replacements } from "./status";
 import { failure, callGuarded, retry, toText, update, updateAll, type Server, type Update } from "./store";
 import { toSortedObject, Watches, type Changes } from "./watch";
@@ -308,11 +309,16 @@ export class Client implements Tabraft {
   async newLink() {
     await this.#call("newLink");
   }
-  async found(id?: string) {
-    await this.#call("found", { id });
+  found(id?: string) {
+    return this.#changeHistory("found", id);
   }
-  async choose(id?: string) {
-    await this.#call("choose", { id });
+  choose(id?: string) {
+    return this.#changeHistory("choose", id);
+  }
+  async #changeHistory(call: string, id: string | undefined): Promise<void> {
+    const own = this.#state?.cluster;
+    await this.#call(call, { id });
+    await untilUsable(this.#server, () => this.state(), id && id !== own ? own : undefined);
   }
   read(id: string): Promise<Record<string, string>>;
   read<S, A>(id: string, name: string, definition: Definition<S, A>): Promise<S>;

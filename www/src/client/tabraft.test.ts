@@ -296,9 +296,9 @@ test("a server that cannot continue is replaced", () => {
 
 test("the last answers of a replaced server count", async () => {
   const client = setUp();
-  const [chosen, written] = [client.choose(), client.put("k", "v")];
+  const [rotated, written] = [client.newLink(), client.put("k", "v")];
   IdleWorker.all[0]!.tell({ events: [{ kind: "again", data: null }], answers: [{ id: 1 }] });
-  await Promise.all([chosen, assert.rejects(written, { code: "stopped" })]);
+  await Promise.all([rotated, assert.rejects(written, { code: "stopped" })]);
   page.dispatchEvent(new Event("pagehide"));
 });
 

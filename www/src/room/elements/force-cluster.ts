@@ -145,11 +145,12 @@ export class ForceCluster extends HTMLElement {
   }
 
   async #force(): Promise<void> {
+    this.#dialog.close(); // the page behind it shows the progress
     try {
       if (this.#from !== undefined) remember(displacedKey, live.state!.id);
       await live.api!.found(...(this.#from === undefined ? [] : [this.#from]));
-      this.#dialog.close();
     } catch (error) {
+      this.#dialog.showModal();
       say(this.#error, (error as Partial<Error>).message ?? String(error));
     }
   }
