@@ -2,16 +2,21 @@
 
 import { button, download, h, say } from "../../ui/dom";
 import { count } from "../../ui/labels";
+import { differences, type Entries } from "../differences";
 import { live } from "../live";
 
-type Entries = Record<string, string>;
+/** The keys of each version by its id, beginning with this tab's. A string says why a version cannot be read. */
+type Versions = Map<string, Entries | string>;
 
-/** How many differing keys a version shows, and how many characters of each key and value. */
-const maxKeys = 6,
-  maxLength = 40;
+async function readVersions(): Promise<Versions> {
+  const { cluster, conflicts } = live.state!,
+    ids = [cluster, ...conflicts.map(({ id }) => id)];
+  const read = async (id: string) => [id, await live.api!.read(id).catch((error: Error) => error.message)] as const;
+  return new Map(await Promise.all(ids.map(read)));
+}
 
-const shorten = (text: string) => (text.length > maxLength ? `${text.slice(0, maxLength)}…` : text);
-const valueOf = (entries: Entries, key: string) => (Object.hasOwn(entries, key) ? entries[key] : undefined);
+/** Describes what a choice for one version discards. */
+const discardedBy = (id: string, versions: Versions) => JSON.stringify([...versions].filter(([other]) => other !== id));
 
 export function downloadVersion(id: string, entries: Entries): void {
   download(`${live.state!.room.name}-${id}.json`, JSON.stringify(entries, null, 2), "application/json");
@@ -56,36 +61,28 @@ export class ConflictDialog extends HTMLElement {
   }
 
   async #load(): Promise<void> {
-    const { cluster, conflicts } = live.state!,
-      ids = [cluster, ...conflicts.map(({ id }) => id)],
-      shown = (this.#shown = JSON.stringify(conflicts));
+    const shown = (this.#shown = JSON.stringify(live.state!.conflicts));
     say(this.#error, "");
     this.#versions.replaceChildren(h("p", {}, "Comparing the versions…"));
-    const results = await Promise.all(ids.map((id) => live.api!.read(id).catch((error: Error) => error.message)));
-    if (shown !== this.#shown) return;
-    const all = results.filter((result) => typeof result !== "string");
-    const differing = [...new Set(all.flatMap(Object.keys))]
-      .filter((key) => all.some((entries) => valueOf(entries, key) !== valueOf(all[0]!, key)))
-      .sort();
-    this.#versions.replaceChildren(
-      ...results.map((result, i) => {
-        const title = i === 0 ? "This tab's version" : ids.length > 2 ? `Other version ${i}` : "The other version";
-        const body =
-          typeof result === "string"
-            ? [h("p", {}, `It cannot be shown: ${result}.`)]
-            : this.#describe(ids[i]!, result, differing);
-        return h("section", { "aria-label": title }, h("h3", {}, title), ...body);
-      }),
-    );
+    const versions = await readVersions();
+    if (shown === this.#shown) this.#draw(versions);
   }
 
-  #describe(id: string, entries: Entries, differing: string[]): HTMLElement[] {
-    const lines = differing.slice(0, maxKeys).map((key) => {
-      const value = valueOf(entries, key);
-      return value === undefined ? `no ${shorten(key)}` : `${shorten(key)} = ${shorten(value)}`;
+  #draw(versions: Versions): void {
+    const sections = [...versions].map(([id, entries], i) => {
+      const title = i === 0 ? "This tab's version" : versions.size > 2 ? `Other version ${i}` : "The other version";
+      const body =
+        typeof entries === "string"
+          ? [h("p", {}, `It cannot be shown: ${entries}.`)]
+          : this.#describe(id, entries, versions);
+      return h("section", { "aria-label": title }, h("h3", {}, title), ...body);
     });
-    if (differing.length > maxKeys) lines.push(`and ${differing.length - maxKeys} more`);
-    const choose = () => live.api!.choose(id).catch((error: Error) => say(this.#error, error.message));
+    this.#versions.replaceChildren(...sections);
+  }
+
+  #describe(id: string, entries: Entries, versions: Versions): HTMLElement[] {
+    const readable = [...versions.values()].filter((version) => typeof version !== "string"),
+      lines = differences(entries, readable);
     return [
       h("p", {}, `${count(Object.keys(entries).length, "key", "keys")}.${lines.length > 0 ? " What differs:" : ""}`),
       h("ul", {}, ...lines.map((line) => h("li", {}, line))),
@@ -93,8 +90,21 @@ export class ConflictDialog extends HTMLElement {
         "div",
         { class: "actions" },
         button("Download", () => downloadVersion(id, entries)),
-        button("Keep this one", () => void choose(), { class: "danger" }),
+        button("Keep this one", () => void this.#choose(id, versions), { class: "danger" }),
       ),
     ];
+  }
+
+  /** Keeps a version, unless the others are no longer as they are shown. */
+  async #choose(id: string, shown: Versions): Promise<void> {
+    const current = await readVersions();
+    if (discardedBy(id, current) === discardedBy(id, shown)) {
+      await live.api!.choose(id).catch((error: Error) => say(this.#error, error.message));
+      return;
+    }
+    this.#draw(current);
+    this.#versions.tabIndex = -1;
+    this.#versions.focus(); // the pressed button is gone
+    say(this.#error, "Nothing was chosen, because a version has changed. Compare them again, and then choose.");
   }
 }
