@@ -53,8 +53,10 @@ type quorumState struct {
 // device returns the ID of the device on which this server runs.
 func (s *Server) device() raft.ID { return cmp.Or(s.cfg.Device, s.id) }
 
-// createdRoom reports whether this server runs in the browser that created the room.
-func (s *Server) createdRoom() bool { return s.cfg.Kind == signaling.KindTab && !s.cfg.Guest }
+// createdRoom reports whether this server runs in the browser that created the room, or is a peer that sets its quorum.
+func (s *Server) createdRoom() bool {
+	return !s.cfg.Guest && (s.cfg.Kind == signaling.KindTab || s.cfg.Quorum != "")
+}
 
 // quorumRule returns the rule in this server's copy of the store, and the stored text. An unknown kind counts as fixed.
 func (inc *incarnation) quorumRule() (rule view.Voting, stored string) {

@@ -108,6 +108,14 @@ func (h *DirStore) checkRoom(path string) error {
 	return nil
 }
 
+// NewestRoom returns the room with the newest key that this directory has stored.
+func (h *DirStore) NewestRoom() client.Room {
+	if stored, err := client.ParseFragment(h.meta().Link); err == nil && stored.Newer(h.Room) {
+		return stored
+	}
+	return h.Room
+}
+
 // Archive implements Store. It does nothing, because the program that opened the directory archives it.
 func (h *DirStore) Archive(view.Problem, uint64) error { return nil }
 

@@ -11,10 +11,12 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"tabraft/raft/input"
+	"tabraft/raft/lab/harness/shell"
 	"tabraft/raft/node"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
@@ -23,9 +25,10 @@ import (
 )
 
 const peerAbout = `Run a Raft server without a browser. It joins a room's cluster and keeps its log in files.
-The same command restarts the same server. If it was removed, if its history was replaced, or if
-it is already running from a copy of its directory, it archives its data in a sibling directory
-and joins as a new server.`
+The same command restarts the same server. If it was removed while it was away, if its history was
+replaced, or if it is already running from a copy of its directory, it archives its data in a
+sibling directory and joins as a new server. If it is removed while it runs, it exits with status 1,
+and can only join again with a new directory.`
 
 // maxLinkFile is the maximum size of a file that holds an invite link, in bytes.
 const maxLinkFile = 4096
@@ -41,7 +44,10 @@ type peerOptions struct {
 	room       client.Room
 	page       string // the page that the link opens; empty if the link is only a fragment
 	create     bool   // create a room, unless the directory already has one
+	quorum     string // empty to leave the room's quorum as it is
 	acceptLoss bool
+	// howToContinue tells a person how to let this server continue without the missing voters.
+	howToContinue string
 }
 
 // peer is `tabraft peer`: a native server. It joins the room's cluster over WebRTC, keeps its state in files, and
@@ -63,6 +69,8 @@ func peer(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	flags.BoolVar(&o.verbose, "v", false, "verbose logging")
 	calls := flags.Bool("calls", false, "use the key-value store: read calls such as [\"put\", \"color\", \"green\"] "+
 		"from standard input,\none per line, and answer on standard output; exit at the end of the input")
+	flags.StringVar(&o.quorum, "quorum", "", "with #new, the `kind` of quorum: fixed, which is the default, dynamic, "+
+		"or host,\nin which only this peer votes")
 	flags.BoolVar(&o.loopback, "loopback", false, "use only loopback addresses")
 	flags.BoolVar(&o.acceptLoss, "accept-loss", false, "if the log may have lost writes, continue as soon as a quorum "+
 		"is connected,\neven though writes that none of its servers has are lost")
@@ -70,26 +78,62 @@ func peer(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		return status
 	}
 	o.settings.RemoveAfterMs = removeAfter.Milliseconds()
+	typed := o
 	status, err := exitUsage, o.complete()
-	if err == nil && *calls {
-		var end context.CancelFunc
-		ctx, end = context.WithCancel(ctx)
-		o.calls = newPeerCalls()
-		go func(answers io.Writer) {
-			defer end()
-			if err := o.calls.serve(ctx, os.Stdin, answers); err != nil {
-				fmt.Fprintf(stderr, "tabraft peer: reading calls: %v\n", err)
-			}
-		}(stdout)
-		stdout = stderr // standard output is reserved for the answers
-	}
-	if err == nil {
+	switch {
+	case err != nil:
+	case *calls:
+		status, err = runPeerWithCalls(ctx, o, os.Stdin, stdout, stderr)
+	default:
+		o.howToContinue = "stop this peer, run this command as the same user, and start the peer again:\n\t" +
+			typed.foundCommand(o.dir, args)
 		status, err = runPeer(ctx, o, stdout, stderr)
 	}
 	if err != nil {
 		fmt.Fprintf(stderr, "tabraft peer: %v\n", err)
 	}
 	return status
+}
+
+// runPeerWithCalls runs the server until the calls end. Only their answers go to stdout.
+func runPeerWithCalls(ctx context.Context, o peerOptions, stdin io.Reader, stdout, stderr io.Writer) (int, error) {
+	ctx, end := context.WithCancel(ctx)
+	o.calls, o.howToContinue = newPeerCalls(), `send the call ["found"].`
+	failed := make(chan error, 1)
+	go func() {
+		defer end()
+		if err := o.calls.serve(ctx, stdin, stdout); err != nil {
+			failed <- err
+		}
+	}()
+	status, err := runPeer(ctx, o, stderr, stderr)
+	if err == nil && len(failed) > 0 {
+		return exitFailed, <-failed
+	}
+	return status, err
+}
+
+// foundCommand returns the command that continues the room from a directory. o holds the options as they were typed.
+func (o *peerOptions) foundCommand(dir string, args []string) string {
+	link := o.link
+	if name, isFile := strings.CutPrefix(link, "@"); isFile {
+		link = "@" + absolute(name)
+	} else if !slices.ContainsFunc(args, func(arg string) bool { return strings.HasSuffix(arg, link) }) {
+		link = "LINK" // it was given in the environment, to keep it secret
+	}
+	words := []string{"tabraft", "peer", "-room", link, "-data", absolute(dir)}
+	if o.signal != "" {
+		words = append(words, "-signal", o.signal)
+	}
+	return `echo '["found"]' | ` + shell.Line(append(words, "-calls")...)
+}
+
+// absolute returns a path that also works in another directory, if the current one is known.
+func absolute(path string) string {
+	if whole, err := filepath.Abs(path); err == nil {
+		return whole
+	}
+	return path
 }
 
 // complete checks the options, and sets those that can be derived from others.
@@ -119,6 +163,13 @@ func (o *peerOptions) complete() error {
 	}
 	if after := o.settings.RemoveAfterMs; after != 0 && after < node.MinRemoveAfter.Milliseconds() {
 		return fmt.Errorf("-remove-after: at least %v, or 0 for never", node.MinRemoveAfter)
+	}
+	switch kind := view.QuorumKind(o.quorum); {
+	case kind == "":
+	case kind != view.QuorumFixed && kind != view.QuorumDynamic && kind != view.QuorumHost:
+		return fmt.Errorf("-quorum: fixed, dynamic or host, not %.80q", kind)
+	case !o.create:
+		return errors.New("-quorum needs -room ADDRESS/#new, because only a room's creator chooses its quorum")
 	}
 	o.room, o.page = room, base
 	if o.dir == "" {
@@ -185,6 +236,7 @@ func runPeer(ctx context.Context, o peerOptions, stdout, stderr io.Writer) (stat
 		if over == nil {
 			return exitCode(err), err
 		}
+		o.room = over.room // a new directory does not know that the key was rotated
 		// Renaming a symbolic link would put the new log beside the link, which may be on another disk.
 		if target, err := filepath.EvalSymlinks(o.dir); err == nil {
 			o.dir = target
@@ -221,6 +273,7 @@ func exitCode(err error) int {
 type stoppedServer struct {
 	id    string
 	why   error
+	room  client.Room       // with the newest key that the server knew
 	force *tab.ForceRequest // set if the new server forces a new cluster
 }
 
@@ -235,7 +288,7 @@ func runServer(ctx context.Context, o peerOptions, logger *slog.Logger, stdout i
 	changed, ended := make(chan struct{}, 1), make(chan error, 1)
 	server, err := tab.NewServer(tab.Config{
 		Room: store.Room, Signal: o.signal, Page: o.page, Kind: signaling.KindNative, Store: store,
-		Clock: node.NewSystemClock(), Logger: logger, Loopback: o.loopback,
+		Clock: node.NewSystemClock(), Logger: logger, Loopback: o.loopback, Quorum: view.QuorumKind(o.quorum),
 		Settings: o.settings, Ended: func(why error) { ended <- why },
 		Observer: func(e view.Event) {
 			if o.calls != nil {
@@ -259,17 +312,18 @@ func runServer(ctx context.Context, o peerOptions, logger *slog.Logger, stdout i
 	if o.calls != nil {
 		o.calls.server.Store(server)
 	}
-	err = printStateChanges(ctx, server, changed, stdout)
+	err = o.printStateChanges(ctx, server, changed, stdout)
 	if tab.Rejoins(server.Err()) {
 		why := <-ended // waits until the server has stopped using its store
-		return &stoppedServer{server.State().ID.String(), why, store.ForceRequested()}, nil
+		return &stoppedServer{server.State().ID.String(), why, store.NewestRoom(), store.ForceRequested()}, nil
 	}
 	return nil, err
 }
 
 // printStateChanges prints a line whenever the role, the term or the number of servers changes, until ctx is done or
 // the server stops. The error says why it stopped.
-func printStateChanges(ctx context.Context, server *tab.Server, changed <-chan struct{}, stdout io.Writer) error {
+func (o *peerOptions) printStateChanges(ctx context.Context, server *tab.Server, changed <-chan struct{},
+	stdout io.Writer) error {
 	s := server.State()
 	fmt.Fprintf(stdout, "tabraft peer: this is %s (%v), room %s\n", s.Name, s.ID, s.Room.Name)
 	ticker := time.NewTicker(time.Second) // State().Reason can also change with time alone
@@ -283,6 +337,9 @@ func printStateChanges(ctx context.Context, server *tab.Server, changed <-chan s
 		line := fmt.Sprintf("%s, term %d, %d of %d servers alive", s.Role, s.Term, s.Quorum.Alive, s.Quorum.Voters)
 		if s.Reason != "" {
 			line += ": " + s.Reason
+		}
+		if s.OffersFound() {
+			line += "\ntabraft peer: to continue the room from this copy, " + o.howToContinue
 		}
 		if line != last {
 			fmt.Fprintln(stdout, "tabraft peer:", line)

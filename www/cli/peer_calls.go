@@ -3,12 +3,13 @@
 package cli
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -31,20 +32,21 @@ import (
 //	["entries", "item/"]                      {"values":{"item/1":"milk"}}
 //	["watch", "item/"]                        {}, followed by notifications: see peer_watch.go
 //	["state"]                                 what state() returns to a page
+//	["found"]                                 {}, once the room has continued without its missing voters
 //	["read", ID], ["choose", ID]              the values of a history in the state's conflicts; keeps that history
-
-// maxCallLine is the maximum length of an input line. An update can be 192 KiB, and JSON may escape each byte as six
-// characters.
-const maxCallLine = 2 << 20
 
 // catchUpInterval is the interval for checking whether the server has caught up.
 const catchUpInterval = 50 * time.Millisecond
+
+// roomWait is how long a call waits for a room that seems to be gone, because a script may start before its room.
+const roomWait = 30 * time.Second
 
 // peerCalls executes calls on the current server.
 type peerCalls struct {
 	server  atomic.Pointer[tab.Server]
 	locks   map[string]*tab.Lock // keyed by lock name
 	watches watches
+	input   *callInput
 }
 
 func newPeerCalls() *peerCalls {
@@ -64,24 +66,18 @@ type callAnswer struct {
 
 // serve reads calls from in and writes the answers to out, until the input ends or ctx is done.
 func (p *peerCalls) serve(ctx context.Context, in io.Reader, out io.Writer) error {
-	lines := bufio.NewScanner(in)
-	lines.Buffer(nil, maxCallLine)
 	answers := &answerWriter{to: json.NewEncoder(out)}
 	answers.to.SetEscapeHTML(false)
 	ctx, end := context.WithCancel(ctx)
 	defer end()
 	go p.notifyLoop(ctx, answers)
-	for ctx.Err() == nil && lines.Scan() {
-		// PowerShell writes a byte order mark.
-		line := bytes.TrimSpace(bytes.TrimPrefix(lines.Bytes(), []byte("\ufeff")))
-		if len(line) == 0 {
-			continue
-		}
+	p.input = readCalls(ctx, in)
+	for line := range p.input.lines {
 		if err := answers.write(p.answer(ctx, line)); err != nil {
-			return err
+			return fmt.Errorf("writing an answer: %w", err)
 		}
 	}
-	return lines.Err()
+	return p.input.err
 }
 
 // answerWriter serializes the lines of standard output, because replies and watch notifications come from two
@@ -109,12 +105,25 @@ func (p *peerCalls) answer(ctx context.Context, line []byte) any {
 func (p *peerCalls) execute(ctx context.Context, line []byte) (any, *node.Failure) {
 	var call []json.RawMessage
 	var name string
+	if !isText(line) {
+		return nil, invalidCall("this line is not UTF-8, or has half a character in it; nothing was changed")
+	}
 	if err := json.Unmarshal(line, &call); err != nil || len(call) == 0 || json.Unmarshal(call[0], &name) != nil {
 		return nil, invalidCall(`write a call as a list, such as ["put", "color", "green"]`)
 	}
-	server := p.await(ctx, func(s *tab.Server) bool { return name == "state" || s.CaughtUp() })
+	if name == "found" {
+		return p.found(ctx, call[1:])
+	}
+	began := time.Now()
+	server := p.await(ctx, func(s *tab.Server) bool {
+		return name == "state" || s.CaughtUp() || time.Since(began) >= roomWait && waitsInVain(s)
+	})
 	if server == nil {
-		return nil, &node.Failure{Code: tab.CodeStopped, Message: "this server is stopped"}
+		return nil, stoppedPeer
+	}
+	// The notifications of a watch begin whenever the room appears.
+	if name != "state" && name != "watch" && time.Since(began) >= roomWait && !server.CaughtUp() {
+		return nil, &node.Failure{Code: tab.CodeNoLeader, Message: server.State().Reason}
 	}
 	switch name {
 	case "lock":
@@ -140,6 +149,36 @@ func (p *peerCalls) execute(ctx context.Context, line []byte) (any, *node.Failur
 	server.Do(c, func(a tab.Result, err *node.Failure) { done <- result{a, err} })
 	r := <-done
 	return callAnswer{Value: r.Value, Index: r.Index, Term: r.Term}, r.err
+}
+
+var stoppedPeer = &node.Failure{Code: tab.CodeStopped, Message: "this server is stopped"}
+
+// waitsInVain reports whether a running server cannot commit, and waiting is unlikely to help.
+func waitsInVain(s *tab.Server) bool {
+	state := s.State()
+	return s.Err() == nil && state.Waiting != nil && !state.Waiting.Helps
+}
+
+func canCommit(s *tab.Server) bool { return s.CaughtUp() && s.State().Waiting == nil }
+
+// found forces a new cluster as soon as waiting does not help, and returns when that cluster can commit.
+func (p *peerCalls) found(ctx context.Context, arguments []json.RawMessage) (any, *node.Failure) {
+	if len(arguments) > 0 {
+		return nil, invalidCall(`write: ["found"]`)
+	}
+	server := p.await(ctx, func(s *tab.Server) bool { return canCommit(s) || waitsInVain(s) })
+	if server == nil {
+		return nil, stoppedPeer
+	}
+	if err := server.ForceNewCluster(raft.None); err != nil {
+		return nil, tab.FailureOf(err, tab.CodeFailed)
+	}
+	ctx, cancel := context.WithTimeout(ctx, roomWait)
+	defer cancel()
+	if p.await(ctx, canCommit) == nil {
+		return nil, &node.Failure{Code: tab.CodeUncertain, Message: "the room has not continued yet"}
+	}
+	return callAnswer{}, nil
 }
 
 // conflictCall reads or chooses one of the room's histories.
@@ -218,7 +257,7 @@ func (p *peerCalls) readCall(name string, arguments []json.RawMessage) (kv.Comma
 	form, known := callForms[name]
 	if !known {
 		return kv.Command{}, invalidCall(fmt.Sprintf("there is no call %q; there are put, get, cas, delete, "+
-			"updateAll, putWhileOpen, lock, unlock, entries, watch, state, read and choose", name))
+			"updateAll, putWhileOpen, lock, unlock, entries, watch, state, found, read and choose", name))
 	}
 	var options struct{ WhileOpen bool }
 	if name == "cas" {
@@ -301,6 +340,9 @@ func (p *peerCalls) lock(ctx context.Context, server *tab.Server, arguments []js
 	if err != nil {
 		return nil, err
 	}
+	ctx, giveUp := context.WithCancel(ctx)
+	defer giveUp()
+	go p.input.abandonAtEnd(ctx, slices.Collect(maps.Values(p.locks)), giveUp)
 	p.locks[name] = l
 	fence, failed := l.Wait(ctx, tab.LockTimeout(options.WaitMs))
 	if failed != nil {

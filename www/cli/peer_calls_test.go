@@ -58,6 +58,11 @@ func TestPeerCalls(t *testing.T) {
 			{`["entries"]`, `code invalid`},
 			{`["watch", 1]`, `code invalid`},
 			{`["state"]`, `role leader`},
+			{`["found"]`, `code invalid`},
+			{"[\"put\", \"B\xe4r\", \"1\"]", `code invalid`},
+			{`["put", "B\udce4r", "1"]`, `code invalid`},
+			{`["put", "a", "\ud83d\u0041"]`, `code invalid`},
+			{`["get", "\ud83d\ude00 \\ud83d \ufffd"]`, ``},
 			{fmt.Sprintf(`["read", %q]`, calls.server.Load().State().Cluster), `values map[job:1 second:1]`},
 			{`["choose", "0000000000000001"]`, `code invalid`},
 		}
@@ -80,6 +85,72 @@ func TestPeerCalls(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestPeerFailsAtALineThatIsTooLong(t *testing.T) {
+	o := peerOptions{link: "http://127.0.0.1:1/#new", dir: t.TempDir(), loopback: true}
+	must.Succeed(t, o.complete())
+	in := `["state"]` + "\n" + strings.Repeat(" ", maxCallLine) + `["state"]` + "\n"
+	var out strings.Builder
+	status, err := runPeerWithCalls(t.Context(), o, strings.NewReader(in), &out, io.Discard)
+	if status != exitFailed || !strings.Contains(fmt.Sprint(err), "longer than 2 MiB") ||
+		strings.Count(out.String(), "\n") != 1 {
+		t.Errorf("status %d, %v, after the answers %s", status, err, out.String())
+	}
+}
+
+func TestPeerAnswersWithoutItsRoom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		calls := newPeerCalls()
+		calls.server.Store(startServer(t, client.RandomRoom(), "", false))
+		for call, want := range map[string]string{
+			`["put", "a", "1"]`: `"no-leader"`, `["entries", ""]`: `"no-leader"`, `["lock", "a"]`: `"no-leader"`,
+			`["watch", ""]`: `{}`, `["found"]`: `has no copy of the room`,
+		} {
+			var out strings.Builder
+			began := time.Now()
+			must.Succeed(t, calls.serve(t.Context(), strings.NewReader(call), &out))
+			waited := time.Since(began)
+			if !strings.Contains(out.String(), want) || waited > roomWait+time.Second ||
+				want == `"no-leader"` && waited < roomWait {
+				t.Errorf("%s is answered after %v by %s, want %s", call, waited, out.String(), want)
+			}
+		}
+	})
+}
+
+// A script holds one lock, and its input ends while it waits for another.
+func TestPeerReleasesLocksAtTheEndOfItsInput(t *testing.T) {
+	for delay, want := range map[time.Duration]string{0: `"fence"`, 5 * time.Second: `"lost"`} {
+		synctest.Test(t, func(t *testing.T) {
+			calls, server := newPeerCalls(), startServer(t, client.RandomRoom(), "", true)
+			calls.server.Store(server)
+			acquire := func(name string) *tab.Lock {
+				l, failed := calls.await(t.Context(), canCommit).Lock(name)
+				if failed != nil {
+					t.Fatal(failed)
+				}
+				_, err := l.Wait(t.Context(), time.Second)
+				must.Succeed(t, err)
+				return l
+			}
+			printer := acquire("printer")
+			in, script := io.Pipe()
+			var out strings.Builder
+			var served sync.WaitGroup
+			served.Go(func() { _ = calls.serve(t.Context(), in, &out) })
+			fmt.Fprintln(script, `["lock", "lamp"]`+"\n"+`["lock", "printer"]`)
+			time.Sleep(delay)
+			script.Close()
+			time.Sleep(time.Minute)
+			acquire("lamp")
+			printer.Unlock()
+			served.Wait()
+			if _, last, _ := strings.Cut(out.String(), "\n"); !strings.Contains(last, want) {
+				t.Errorf("the input ends after %v: the answers are\n%s", delay, out.String())
+			}
+		})
+	}
 }
 
 // One program creates a room and watches its keys. Another joins through the room's link, and finds that the first
@@ -120,6 +191,7 @@ type program struct {
 	t     *testing.T
 	in    io.Writer
 	lines chan string
+	stop  func()
 }
 
 func startCalls(t *testing.T, link, dir string) *program {
@@ -128,7 +200,7 @@ func startCalls(t *testing.T, link, dir string) *program {
 	must.Succeed(t, o.complete())
 	in, stdin := io.Pipe()
 	stdout, out := io.Pipe()
-	p := &program{t, stdin, make(chan string, 100)}
+	p := &program{t: t, in: stdin, lines: make(chan string, 100)}
 	ctx, cancel := context.WithCancel(t.Context())
 	var all sync.WaitGroup
 	all.Go(func() { _, _ = runPeer(ctx, o, io.Discard, io.Discard) })
@@ -138,11 +210,12 @@ func startCalls(t *testing.T, link, dir string) *program {
 			p.lines <- lines.Text()
 		}
 	})
-	t.Cleanup(func() {
+	p.stop = func() {
 		cancel()
 		stdin.Close()
 		all.Wait()
-	})
+	}
+	t.Cleanup(p.stop)
 	return p
 }
 

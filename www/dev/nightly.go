@@ -67,9 +67,10 @@ var (
 	}
 	// builtReleases has the commits that browser tests build from the repository's history.
 	builtReleases = map[string][]string{
-		"TestReleasedPagesPlayWithNewOnes":    baseline.ReactReleases,
-		"TestReleasedListRunsOnTodaysPackage": {"3d486661"},
-		"TestReleasedStudentPageLowersNoMark": {"c99b65aa"},
+		"TestReleasedPagesPlayWithNewOnes":          baseline.ReactReleases,
+		"TestReleasedListRunsOnTodaysPackage":       {"3d486661"},
+		"TestReleasedStudentPageLowersNoMark":       {"c99b65aa"},
+		"TestReleasedPageAndNewOneDoNotBothGiveWay": {"68cfe4d4"},
 	}
 	// installations are the browser tests that build and install tabraft as its users do.
 	installations = []string{

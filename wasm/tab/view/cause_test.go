@@ -19,7 +19,10 @@ func TestCauses(t *testing.T) {
 	}
 	soon, later, stuck := after(4*time.Second), after(GoneAfter), after(StuckAfter)
 	joins, lost, dropped := (*Facts).makeJoining, (*Facts).disconnectAll, (*Facts).dialAll
-	oneLeft := func(f *Facts) { f.closeTab(2, time.Second) }
+	oneLeft := func(f *Facts) { // the leader
+		f.closeTab(2, time.Second)
+		f.Run.Reports[3] = Report{At: f.Now - time.Second, Standing: Standing{Role: "follower"}}
+	}
 	allLeft := func(f *Facts) { oneLeft(f); f.closeTab(3, time.Second) }
 	led := func(f *Facts) { f.Run.Reports[3] = Report{Standing: Standing{Role: "follower", Leader: 2}} }
 	noSignaling := func(f *Facts) { f.Run.Mesh.Signaling = mesh.SignalingOffline }

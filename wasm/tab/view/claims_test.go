@@ -48,6 +48,11 @@ var claims = []claim{
 			f.any(near)
 	}},
 	{`Asking the cluster to admit this server\.`, func(f *Facts) bool { return f.isNew() && f.any(connected) }},
+	{"The servers that are online have no leader, so they cannot admit this one. .*? in the manual.",
+		func(f *Facts) bool {
+			leads := func(k mesh.LinkStatus) bool { return connected(k) && f.Run.Reports[k.Peer.ID].Leader != raft.None }
+			return f.isNew() && f.any(connected) && !f.any(leads)
+		}},
 	{"Connecting to the room's other servers.",
 		func(f *Facts) bool { return f.isNew() && f.any(present) && !f.any(connected) }},
 	{"The room's other servers are here, but no connection to them succeeds. .*? open its port in its firewall, " +
@@ -229,6 +234,13 @@ func randomFacts(r *rand.Rand) *Facts {
 		case 2:
 			f.markNew(2)
 			f.markNew(3)
+		case 3:
+			for id, report := range f.Run.Reports {
+				if one(2) {
+					report.Leader = raft.None
+					f.Run.Reports[id] = report
+				}
+			}
 		}
 	}
 	if one(4) {

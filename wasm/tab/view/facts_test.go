@@ -28,7 +28,8 @@ func healthyFacts(n int) *Facts {
 		if id > 1 {
 			f.Run.Mesh.Links = append(f.Run.Mesh.Links, mesh.LinkStatus{Peer: mesh.Peer{ID: id}, Listed: true,
 				Transport: mesh.WebRTC, State: "open"})
-			f.Run.Reports[id] = Report{At: f.Now - time.Second, Standing: Standing{Role: "follower", LastIndex: 9}}
+			f.Run.Reports[id] = Report{At: f.Now - time.Second,
+				Standing: Standing{Role: "follower", Leader: f.Node.Leader, LastIndex: 9}}
 		}
 	}
 	return f

@@ -166,6 +166,7 @@ func (f *Facts) joiningProblem() (Problem, string) {
 		return Alone, "All servers that are here now are in a browser without WebRTC, so only tabs of that " +
 			"browser can join them. Ask the room's owner to create it in another browser."
 	}
+	members, withLeader := f.countConnectedMembers()
 	switch isConnected := slices.ContainsFunc(f.Run.Mesh.Links,
 		func(k mesh.LinkStatus) bool { return k.Transport != "" }); {
 	case !isConnected && f.Now-f.Run.Began >= blockedAfter:
@@ -176,6 +177,10 @@ func (f *Facts) joiningProblem() (Problem, string) {
 				"The signaling server can relay them if you open its port in its firewall, over UDP and TCP."
 	case !isConnected:
 		return Joining, "Connecting to the room's other servers."
+	case members > 0 && withLeader == 0 && f.leaderlessFor(GoneAfter):
+		return Joining, "The servers that are online have no leader, so they cannot admit this one. " +
+			"Open the room on its other devices. If those have lost it, continue without them on a device that is " +
+			`online, or see "Get a room back from a peer" in the manual.` + notYet
 	}
 	return Joining, "Asking the cluster to admit this server" + f.SlowNetwork() + "." + notYet
 }

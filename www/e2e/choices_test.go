@@ -1,0 +1,125 @@
+package e2e
+
+import (
+	"fmt"
+	"path/filepath"
+	"testing"
+
+	"tabraft/raft/testkit/tier"
+)
+
+// These tests settle conflicts between the histories of a room, on devices with separate browsers.
+
+// continueAlone calls found() when it is offered, and writes a key with the very next call.
+func continueAlone(t *testing.T, tb *tab, key string) {
+	t.Helper()
+	waitTrue(t, tb, "the offer to continue", loadTimeout, "window.tabraft?.state().waiting?.helps === false")
+	tb.eval(fmt.Sprintf(`tabraft.found().then(() => tabraft.put(%q, "yes"))`, key), nil)
+}
+
+func waitConflict(t *testing.T, tabs ...*tab) {
+	t.Helper()
+	for _, tb := range tabs {
+		waitTrue(t, tb, "a conflict", loadTimeout, "window.tabraft?.state().conflicts[0]?.online === true")
+	}
+}
+
+// The host once had a second tab, whose stored server lacks the host's last write. The host loses a choice, and
+// restores its archive.
+func TestLoserGetsAllItsWritesBack(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	signaling, home, away := startServer(t), startBrowser(t, browserOptions{}), startBrowser(t, browserOptions{})
+	page := pageWith(t, joinScript(signaling, "host"))
+	acceptPages(signaling, page)
+	host := home.open(page)
+	waitQuorum(t, 1, host)
+	link := host.state().Room.Link
+	guest := away.open(link)
+	waitQuorum(t, 1, guest)
+	host.close()
+	continueAlone(t, guest, "guest")
+	guest.close()
+
+	host = waitWritable(t, home.open(link))
+	host.eval(`tabraft.put("early", "yes")`, nil)
+	second := waitWritable(t, home.open(link))
+	second.eval(`tabraft.get("early").then(() => tabraft.leave())`, nil)
+	second.close()
+	host.front()
+	waitQuorum(t, 1, host)
+	host.eval(`tabraft.put("late", "yes").then(() => {
+		tabraft.watch("", (_, replaced) => { window.replaced = replaced ?? window.replaced })
+	})`, nil)
+	guest = away.open(link)
+	waitConflict(t, host, guest)
+	var keys string
+	host.eval(`tabraft.choose(tabraft.state().conflicts[0].id).then(tabraft.entries).then(Object.keys).then(String)`,
+		&keys)
+	if keys != "guest" {
+		t.Errorf("the keys after choose() are %q", keys)
+	}
+	waitTrue(t, host, "both archives", gatherTimeout, "tabraft.state().kept.length === 2 && !tabraft.state().waiting")
+	waitTrue(t, host, "the complete archive", spreadTimeout, `tabraft.read(replaced.id).then((all) =>
+		"late" in all && replaced.why === "discarded" && replaced.id === tabraft.state().kept[0].id)`)
+
+	// A write that the restore has not seen does not undo it.
+	guest.eval("tabraft.isolate(true)", nil)
+	guest.eval(`tabraft.put("unseen", "yes")`, nil)
+	guest.close()
+	host.eval(`tabraft.found(replaced.id).then(() => tabraft.put("restored", "yes"))`, nil)
+	waitConflict(t, host, away.open(link))
+}
+
+// Two histories meet, about whose earlier choice the release 68cfe4d4 and the current version disagree. Each version
+// is on each side in turn.
+func TestReleasedPageAndNewOneDoNotBothGiveWay(t *testing.T) {
+	tier.Nightly(t)
+	signaling := startServer(t)
+	script := joinScript(signaling, "fixed")
+	old, current := pageWithPackage(t, filepath.Join(buildRelease(t, "68cfe4d4"), "build/npm"), script), pageWith(t, script)
+	acceptPages(signaling, old, current)
+	for _, pages := range [][2]string{{current, old}, {old, current}} {
+		devices := []*browser{startBrowser(t, browserOptions{}), startBrowser(t, browserOptions{})}
+		a := waitWritable(t, devices[0].open(pages[0]))
+		room := roomOfLink(a, "tabraft.state().room.link")
+		open := func(i int) *tab { return devices[i].open(room.Link(pages[i])) }
+		found := func(tb *tab) *tab {
+			waitTrue(t, tb, "the offer to continue", loadTimeout, "window.tabraft?.state().gone.length > 0")
+			tb.eval("tabraft.found()", nil)
+			return waitWritable(t, tb)
+		}
+		b, third := open(1), startBrowser(t, browserOptions{}).open(room.Link(current))
+		waitVoters(t, 3, a, b, third)
+		a.eval(`tabraft.put("k", "0")`, nil)
+		b.eval(`tabraft.get("k")`, nil)
+		b.close()
+		waitTrue(t, a, "a write", gatherTimeout, `tabraft.put("k", "2").then(() => true, () => false)`)
+		third.close()
+		a.close()
+
+		b = found(open(1))
+		b.eval(`tabraft.put("k", "1")`, nil)
+		a = open(0)
+		waitConflict(t, b)
+		b.eval("new Promise((done) => setTimeout(done, 2000))", nil) // the leader records a conflict every second
+		a.close()
+		waitTrue(t, b, "the conflict with an absent history", gatherTimeout,
+			"tabraft.state().conflicts[0]?.online === false")
+		b.eval(`tabraft.choose().then(() => tabraft.put("k", "0"))`, nil)
+		b.close()
+
+		a, b = found(open(0)), open(1)
+		newer := map[bool]*tab{true: a, false: b}[pages[0] == current]
+		cluster := waitWritable(t, newer).state().Cluster
+		waitTrue(t, newer, "one history, or a reported conflict", gatherTimeout, `tabraft.fresh().then((s) =>
+			!s.waiting && (s.quorum.alive === 2 || s.conflicts.length > 0))`)
+		if now := newer.state(); now.Cluster != cluster {
+			t.Error("the new page has given way")
+		} else {
+			t.Logf("the new page has %d voters, and says %q", now.Quorum.Voters, now.Reason)
+		}
+		waitWritable(t, a).close()
+		b.close()
+	}
+}
