@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
+	"tabraft/raft/node"
 	"tabraft/raft/testkit/tier"
 )
 
@@ -84,6 +86,33 @@ func TestExamples(t *testing.T) {
 	waitFor(t, "the second frame to show what the first one adds", gatherTimeout, func() error { return manual.tryEval(addInFrame, nil) })
 }
 
+// Two pages add items in turn. The second one's link also names a program, which must not be used.
+func TestToDoListKeepsItsOrder(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	b := startBrowser(t, browserOptions{})
+	first := b.open(startServer(t).url + "examples/todo.html")
+	waitText(t, first, "[role=status]", "copies are here", loadTimeout)
+	var link string
+	first.eval("location.href", &link)
+	tabs, want := []*tab{first, b.open(link + "&program=missing.wasm")}, ""
+	shows := func(tb *tab) {
+		t.Helper()
+		waitTrue(t, tb, "the list "+want, loadTimeout,
+			fmt.Sprintf(`[...document.querySelectorAll("li span")].map((e) => e.textContent).join("") === %q`, want))
+	}
+	for i, author := range []int{1, 1, 0, 1} {
+		want += fmt.Sprint(i)
+		tabs[author].front()
+		tabs[author].eval(fmt.Sprintf(`document.querySelector("input").value = "%d"`, i), nil)
+		press(t, tabs[author], "Add")
+		shows(tabs[0])
+		shows(tabs[1])
+	}
+	tabs[1].reload()
+	shows(tabs[1])
+}
+
 // leaveBeforeGuest takes the order that leaves the only vote of a dynamic quorum with a guest who is gone.
 func leaveBeforeGuest(t *testing.T, creator, guest *tab) {
 	t.Helper()
@@ -117,11 +146,17 @@ func TestGuestsDoNotLockCreatorsOutOfExamples(t *testing.T) {
 		if example == "whiteboard" {
 			guest := away.open(link)
 			waitText(t, guest, "[role=status]", "Paused.", loadTimeout)
+			guest.click("svg")
+			time.Sleep(node.ProposeTimeout + time.Second) // the first attempt to store the dot fails
+			owner := home.open(link)
+			waitFor(t, "the guest's dot", gatherTimeout, func() error { return countOf(owner, "polyline", 1) })
 			guest.close()
+			owner.close()
 		}
 
 		creator = exposed(home.open(page))
 		if example == "game" {
+			waitText(t, creator, "[role=status]", "Paused until the missing players return.", gatherTimeout)
 			creator.leaveBy(`document.querySelector("a[href='#room=new']").click()`)
 			waitTrue(t, creator, "the next page", loadTimeout, `!("tabraft" in window)`)
 			exposed(creator)
