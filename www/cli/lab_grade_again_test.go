@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -94,8 +95,9 @@ func TestNoPageOfAnEarlierGradingStays(t *testing.T) {
 	must.Succeed(t, os.RemoveAll(filepath.Join(dir, "Gone Student")))
 	must.Succeed(t, toolchain.WriteFiles(dir, map[string]string{"marks/Gone Student/note.txt": "the teacher's note"}))
 	gradeAgain(t, dir, "-disclose", "result")
-	if stale := filesWith(t, dir, "Gone Student"); len(stale) > 0 || len(filesWith(t, dir, "teacher's note")) != 1 {
-		t.Errorf("the teacher's note is lost, or these files have stayed: %q", stale)
+	stayed, want := filesWith(t, dir, "Gone Student"), []string{filepath.Join(dir, "marks-previous-1.csv")}
+	if !slices.Equal(stayed, want) || len(filesWith(t, dir, "teacher's note")) != 1 {
+		t.Errorf("the teacher's note is lost, or not only the table with the grade has stayed: %q", stayed)
 	}
 	gradeAgain(t, dir)
 	if _, err := os.Stat(filepath.Join(dir, "marks", "for-students")); err == nil {

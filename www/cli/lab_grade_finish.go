@@ -36,7 +36,7 @@ func (c *gradedClass) listKeptTables() {
 	edited, earlier, previous := grade.Tables(c.dir).Kept()
 	if len(previous) > 0 {
 		fmt.Fprintln(c.out)
-		c.list("Kept under a new name, because they may be of a previous assignment", previous)
+		c.list("Kept under a new name, because they have earlier grades, or those of another assignment", previous)
 	}
 	if len(edited)+len(earlier) == 0 {
 		return

@@ -2,6 +2,7 @@ package grade
 
 import (
 	"bytes"
+	"encoding/csv"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,7 +16,8 @@ import (
 )
 
 // tables.go: teachers type into the tables that a grading has written. So a table is replaced or deleted only if
-// tabraft has written exactly that content, and for the same assignment. Any other one is renamed.
+// tabraft has written exactly that content, and for the same assignment. Any other one is renamed, and so is a
+// TableFile with a grade that its successor changes or lacks.
 
 // writtenFile, in OutFolder, has the hash of each table as tabraft has last written it. Under the table's name with
 // assignmentSuffix, it has the table's Assignment.
@@ -48,7 +50,8 @@ func (dir Tables) path(names ...string) string {
 // Write writes a table, and first renames an earlier one that Remove would keep.
 func (dir Tables) Write(file string, content []byte, of Assignment) error {
 	if old, err := ReadFile(file, MaxTable); err != nil || !bytes.Equal(old, content) {
-		if err := dir.Remove(file, of); err != nil {
+		losesGrades := file == dir.path(TableFile) && !hasGradesOf(content, old)
+		if err := dir.remove(file, of, losesGrades); err != nil {
 			return err
 		}
 	}
@@ -66,7 +69,9 @@ func (dir Tables) Write(file string, content []byte, of Assignment) error {
 }
 
 // Remove deletes a table, or renames it if it may have been edited, or may be of another assignment than next.
-func (dir Tables) Remove(file string, next Assignment) error {
+func (dir Tables) Remove(file string, next Assignment) error { return dir.remove(file, next, false) }
+
+func (dir Tables) remove(file string, next Assignment, mustKeep bool) error {
 	content, err := ReadFile(file, MaxTable)
 	written := dir.written()
 	hash, of := written[dir.nameOf(file)], Assignment(written[dir.nameOf(file)+assignmentSuffix])
@@ -76,7 +81,7 @@ func (dir Tables) Remove(file string, next Assignment) error {
 		return nil
 	case err != nil:
 		return err
-	case isUnchanged && of == next:
+	case isUnchanged && of == next && !mustKeep:
 		err = os.Remove(file)
 	case isUnchanged:
 		err = os.Rename(file, unusedName(file, "previous"))
@@ -89,6 +94,29 @@ func (dir Tables) Remove(file string, next Assignment) error {
 		return fmt.Errorf("%w; if a spreadsheet has the file open, close it and run the same command again", err)
 	}
 	return nil
+}
+
+// hasGradesOf reports whether one TableFile has every grade of another.
+func hasGradesOf(table, other []byte) bool {
+	grades := gradesIn(table)
+	for grade := range gradesIn(other) {
+		if !grades[grade] {
+			return false
+		}
+	}
+	return true
+}
+
+// gradesIn returns the name, the points and the id of each graded student in a TableFile.
+func gradesIn(table []byte) map[[3]string]bool {
+	rows, _ := csv.NewReader(bytes.NewReader(table)).ReadAll() // a table that tabraft has not written is kept anyway
+	grades := map[[3]string]bool{}
+	for i, row := range rows {
+		if i > 0 && len(row) > 2 && row[1] != "" {
+			grades[[3]string{row[0], row[1], row[len(row)-2]}] = true
+		}
+	}
+	return grades
 }
 
 // nameOf returns the key of a table in writtenFile, which stays valid if the folder is moved.
@@ -134,7 +162,7 @@ func unusedName(file, label string) string {
 var keptName = regexp.MustCompile(`^(.*)-(edited|earlier|previous)-\d+(\.\w+)?$`)
 
 // Kept returns the renamed tables that still exist: those that were edited, those of which tabraft had no record, and
-// those of previous assignments.
+// those with previous grades.
 func (dir Tables) Kept() (edited, earlier, previous []string) {
 	for _, folder := range []string{".", OutFolder} {
 		entries, _ := os.ReadDir(dir.path(folder))
