@@ -262,7 +262,8 @@ func TestButtonLeadsSomewhereAfterFreePlay(t *testing.T) {
 				pause := time.Duration(20+random.IntN(300)) * time.Millisecond
 				if l.follow(pause) && !l.isFinished() {
 					l.press()
-					if l.follow(pause); !l.isFinished() {
+					l.follow(pause)
+					if !l.isFinished() {
 						l.failf("after Start over, the button does not finish the lesson")
 					}
 				}
@@ -342,7 +343,8 @@ func TestMovesThatTheTextAsksForLeadToTheGoal(t *testing.T) {
 	for lesson, all := range asked {
 		for _, commands := range all {
 			l := newLearner(t, lesson)
-			if l.act(commands); l.follow(100*time.Millisecond) && !l.isFinished() {
+			l.act(commands)
+			if l.follow(100*time.Millisecond) && !l.isFinished() {
 				l.failf("lesson %d says %q", lesson, l.page.Stuck)
 			}
 		}
@@ -376,7 +378,8 @@ func TestGoalsNeedTheirOwnEvent(t *testing.T) {
 
 func TestFigure8NamesItsOtherEnding(t *testing.T) {
 	l := newLearner(t, 9)
-	if l.act("heal 1, play 500ms"); !strings.Contains(l.page.Stuck, "other ending") {
+	l.act("heal 1, play 500ms")
+	if !strings.Contains(l.page.Stuck, "other ending") {
 		l.failf("the page says %q", l.page.Stuck)
 	}
 }

@@ -305,7 +305,8 @@ func TestStartOverRestoresTheStart(t *testing.T) {
 			if link != "" {
 				must.Succeed(t, s.Open(link))
 			}
-			if s.take("back", s.attempt.begin); !slices.Equal(s.events, start.events) {
+			s.take("back", s.attempt.begin)
+			if !slices.Equal(s.events, start.events) {
 				t.Errorf("lesson %d starts over with\n%s", l.number, s.Text())
 			}
 		}

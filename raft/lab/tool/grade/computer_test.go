@@ -117,7 +117,8 @@ func TestKilledLinkerIsNotBlamedOnTheTests(t *testing.T) {
 	j := &job{grading: &grading{Options: Options{Points: parsePoints(t, nil, "3A 1")}}, card: &Scorecard{}}
 	j.source, j.card.Selection = stage(found(t, dir)[0], t.TempDir(), "")
 	j.explainBuildError(t.Context(), &builder.BuildError{Lines: "link: signal: killed"})
-	if j.Points.decide(j.card); j.card.Remedy != gradeAgain {
+	j.Points.decide(j.card)
+	if j.card.Remedy != gradeAgain {
 		t.Error(j.card.Remark())
 	}
 }
