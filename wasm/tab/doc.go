@@ -7,7 +7,8 @@
 //	mesh       frames to and from the room's other servers (package mesh)
 //	faults     partitions, delays and losses that users inject between node and mesh
 //	node       Raft itself (package node), and the key-value store that it replicates (package kv)
-//	telemetry  status digests that servers exchange for display; Raft never sees them
+//	telemetry  status digests that servers exchange: for display, and to notice rollbacks, choose voters, gate
+//	           upgrades and compare histories
 //
 // Everything except the Store belongs to one incarnation. A crash ends the incarnation, and a restart creates a new
 // one from the Store. Package view computes everything that users see.
@@ -15,6 +16,7 @@
 // # Reading order
 //
 //	server.go, incarnation.go, frames.go       a server, and how an incarnation connects the layers
+//	watch.go                                   the loop that reacts to changes of the room
 //	lifecycle.go, phases.go, stop_reasons.go   starting, crashing and stopping
 //	commands.go, order.go,
 //	codes.go, upgrade.go                       key-value commands
@@ -22,7 +24,8 @@
 //	store.go, store_js.go, store_native.go     persistent state; migrate_v2.go reads old directories
 //	open_js.go, extras.go, memory_js.go        starting servers in a page
 //	takeover.go                                reads while another tab may have taken the server over
-//	controls.go, room.go, force_cluster.go     administration: membership, key rotation, disaster recovery
+//	controls.go, room.go, force_cluster.go,
+//	forced_storage.go                          administration: membership, key rotation, disaster recovery
 //	history.go, conflict.go, choose.go,
 //	read_history.go                            a room with several histories
 //	quorum.go                                  a dynamic quorum: devices, the host, and graceful departure
