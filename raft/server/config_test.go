@@ -267,6 +267,7 @@ func TestCertificateMustNameTheHost(t *testing.T) {
 		}
 	}
 	start(all...)
+	all[1].awaitLog("the certificate does not name this server")
 	all[1].awaitLog("wanted to match localhost")
 }
 

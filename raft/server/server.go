@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"net"
 	"runtime/debug"
 	"sync"
 	"sync/atomic"
@@ -121,6 +122,9 @@ func startIn(cfg Config, env environment.Environment) (_ *Server, err error) {
 		return nil, err
 	}
 	s.network.Attach(s.Node)
+	if cfg.TLS == nil {
+		s.certificates.host, _, _ = net.SplitHostPort(cfg.addresses()[c.ID]) // validate has checked the address
+	}
 	s.certificates.check(time.Now(), s.log)
 	go s.repeatWarnings()
 	if cfg.OnLeaderChange != nil {
@@ -204,6 +208,14 @@ func (s *Server) catchPanic(f func()) (panicked any) {
 func (s *Server) Close() error {
 	s.HandOver()
 	return s.closeAll()
+}
+
+// Stop is like Close, but does not hand leadership over, and logs an error instead of returning it.
+func (s *Server) Stop() {
+	s.Node.Stop()
+	if err := s.closeAll(); err != nil {
+		s.log.Warn("closing the server has failed", "error", err)
+	}
 }
 
 func (s *Server) closeAll() (err error) {

@@ -59,3 +59,11 @@ func TestStoppedServerReportsNoLeader(t *testing.T) {
 		}
 	}
 }
+
+func TestStopReleasesTheDirectory(t *testing.T) {
+	tier.Long(t)
+	m := startMembers(t, 1)[0]
+	m.Stop()
+	start(m)
+	m.want("green")
+}

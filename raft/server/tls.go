@@ -78,6 +78,8 @@ func ownCertificate(c *tls.Config) (*tls.Certificate, error) {
 // certificates watches the server's certificate and its CA.
 type certificates struct {
 	config func() (*tls.Config, error)
+	// host is the name that the certificate must have, or "" if the user's own TLS configuration decides.
+	host string
 	// warned is the text of the last warning, and warnedAt its time. Only the method check uses these fields.
 	warned   string
 	warnedAt time.Time
@@ -135,6 +137,9 @@ func (w *certificates) check(now time.Time, log node.Logger) {
 	switch own, ca, err := w.read(now); {
 	case err != nil:
 		warning, pairs = "the certificates are not valid, so new connections may fail", []any{"error", err}
+	case w.host != "" && own.VerifyHostname(w.host) != nil:
+		warning = "the certificate does not name this server, so new connections may fail: renew it"
+		pairs = []any{"host", w.host}
 	case soon(own):
 		warning, pairs = "the server's certificate expires soon: renew it", []any{"expires", own.NotAfter}
 	case soon(ca):
