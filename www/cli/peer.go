@@ -107,8 +107,12 @@ func runPeerWithCalls(ctx context.Context, o peerOptions, stdin io.Reader, stdou
 		}
 	}()
 	status, err := runPeer(ctx, o, stderr, stderr)
-	if err == nil && len(failed) > 0 {
+	switch {
+	case err != nil:
+	case len(failed) > 0:
 		return exitFailed, <-failed
+	case o.calls.unfinished.Load():
+		return exitFailed, errors.New("stopped during a call; any later calls were not executed")
 	}
 	return status, err
 }

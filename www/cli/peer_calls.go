@@ -47,6 +47,8 @@ type peerCalls struct {
 	locks   map[string]*tab.Lock // keyed by lock name
 	watches watches
 	input   *callInput
+	// unfinished is set while a call runs, and stays set if the peer is stopped meanwhile.
+	unfinished atomic.Bool
 }
 
 func newPeerCalls() *peerCalls {
@@ -73,7 +75,10 @@ func (p *peerCalls) serve(ctx context.Context, in io.Reader, out io.Writer) erro
 	go p.notifyLoop(ctx, answers)
 	p.input = readCalls(ctx, in)
 	for line := range p.input.lines {
-		if err := answers.write(p.answer(ctx, line)); err != nil {
+		p.unfinished.Store(true)
+		answer := p.answer(ctx, line)
+		p.unfinished.Store(ctx.Err() != nil)
+		if err := answers.write(answer); err != nil {
 			return fmt.Errorf("writing an answer: %w", err)
 		}
 	}

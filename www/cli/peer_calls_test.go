@@ -99,6 +99,23 @@ func TestPeerFailsAtALineThatIsTooLong(t *testing.T) {
 	}
 }
 
+// The peer is stopped while its first call waits for a room.
+func TestPeerFailsIfItIsStoppedDuringACall(t *testing.T) {
+	o := peerOptions{link: client.RandomRoom().Link("http://127.0.0.1:1/"), dir: t.TempDir(), loopback: true}
+	must.Succeed(t, o.complete())
+	ctx, stop := context.WithCancel(t.Context())
+	in, script := io.Pipe()
+	defer script.Close()
+	go func() {
+		fmt.Fprintln(script, `["put", "a", "1"]`)
+		fmt.Fprintln(script, `["put", "b", "1"]`) // is read once the first call was taken
+		stop()
+	}()
+	if status, err := runPeerWithCalls(ctx, o, in, io.Discard, io.Discard); status != exitFailed {
+		t.Errorf("status %d, %v", status, err)
+	}
+}
+
 func TestPeerAnswersWithoutItsRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		calls := newPeerCalls()
