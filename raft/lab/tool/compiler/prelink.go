@@ -127,8 +127,11 @@ func makePrograms(files []File, goVersion string, archives, plain map[string]str
 		names, texts = append(names, f.Name), append(texts, f.Text)
 		write(f.Name, addLoopChecks(f.Text))
 	}
-	write(gapcases.FileName, gapcases.File("", texts...)) // a student may check a gap before any edit
-	compile("student.a", submission.Module, append(names, gapcases.FileName)...)
+	if cases := gapcases.File("", texts...); cases != "" { // a student may check a gap before any edit
+		names = append(names, gapcases.FileName)
+		write(gapcases.FileName, cases)
+	}
+	compile("student.a", submission.Module, names...)
 	// add links a module against the base program. packages holds the archives that the base program does not contain.
 	add := func(out, program string, packages map[string]string) []byte {
 		var own strings.Builder
