@@ -72,7 +72,7 @@ func TestGapsOfAStudentWhoLeavesThePath(t *testing.T) {
 	link := tb.copyLink()
 	for _, open := range []func(*tab){
 		func(other *tab) { other.dropFile("myraft.txtar", []byte(saved)) },
-		func(other *tab) { other.eval(fmt.Sprintf(`location.assign(%q)`, link), nil) },
+		func(other *tab) { other.leaveBy(fmt.Sprintf(`location.assign(%q)`, link)) },
 	} {
 		other := startBrowser(t, browserOptions{}).openLab(site)
 		open(other)

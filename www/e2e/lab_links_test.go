@@ -42,7 +42,7 @@ func TestRestoreItBringsBackTheStudentsOwnLatestWork(t *testing.T) {
 	}
 	open := func(link, words string) {
 		t.Helper()
-		tb.eval(fmt.Sprintf(`location.assign(%q)`, link), nil)
+		tb.leaveBy(fmt.Sprintf(`location.assign(%q)`, link))
 		want(words)
 		waitText(t, tb, ".from-link:not([hidden])", "Restore it", loadTimeout)
 	}

@@ -20,7 +20,7 @@ const minute = 60_000;
 const noon = 1.8e12;
 
 const fileWithGaps = (...gaps: number[]) => [
-  { name: "a.go", text: gaps.map((gap) => `// GAP ${gap}: Rule ${gap}. Then run Test.\n}\n`).join("") },
+  { name: "a.go", text: gaps.map((n) => `func f${n}() {\n// GAP ${n}: Rule ${n}. Then run Test.\n}\n`).join("") },
 ];
 const testsOf = (...names: string[]) => names.map((id) => ({ id, name: id, part: id[0]!, title: "", servers: 3 }));
 const course = courseOf(
