@@ -51,6 +51,12 @@ func TestLessonsFitPhones(t *testing.T) {
 			tb.click(".choices button")
 			waitTrue(t, tb, what+" to end", stageTimeout, followButton)
 			waitTrue(t, tb, "the answer of "+what, spreadTimeout, answerIsInSight)
+			if nth == 2 && size[0] == 360 { // a caption that appears late makes the picture higher
+				tb.eval(`document.querySelector(".stage").appendChild(document.createElement("hr"))
+					.style.height = "20px"`, nil)
+				waitTrue(t, tb, "the answer below a higher picture", spreadTimeout, answerIsInSight)
+				tb.eval(`document.querySelector(".stage > hr").remove()`, nil)
+			}
 			look(t, tb, fmt.Sprintf("%d-%02d", size[0], nth))
 			if nth < 15 {
 				tb.click(".end .next")

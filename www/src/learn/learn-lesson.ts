@@ -50,7 +50,14 @@ export class LearnLesson extends HTMLElement {
   /** True until the student guesses, skips the question, or reaches a goal. Meanwhile the step's button only skips. */
   #isAsking = false;
   #scrollTimer = 0;
+  /** What was last scrolled into view, until the student acts or scrolls. */
+  #inView: HTMLElement[] = [];
   #offered = { label: "", playing: false };
+
+  connectedCallback(): void {
+    for (const kind of ["pointerdown", "wheel", "keydown"])
+      document.addEventListener(kind, () => (this.#inView = []), { capture: true, passive: true });
+  }
 
   /** Shows a lesson, or the title and description of a scenario. */
   show({ lesson, title, text }: Opened, context: LessonContext): void {
@@ -71,6 +78,7 @@ export class LearnLesson extends HTMLElement {
   /** Moves the view and the focus to the title, also if goals were reached earlier. */
   startAtTitle(): void {
     clearTimeout(this.#scrollTimer);
+    this.#inView = [];
     startAt(this.querySelector("h1")!);
   }
 
@@ -190,8 +198,14 @@ export class LearnLesson extends HTMLElement {
   #bringIntoView(elements: HTMLElement[]): void {
     clearTimeout(this.#scrollTimer);
     this.#scrollTimer = window.setTimeout(() => {
-      for (const element of elements) element.scrollIntoView({ block: "nearest" });
+      this.#inView = elements;
+      this.keepInView();
     }, stepTime + 50);
+  }
+
+  /** Repeats the last scrolling, because on a slow phone the picture can grow over the text even later. */
+  keepInView(): void {
+    for (const element of this.#inView) element.scrollIntoView({ block: "nearest" });
   }
 
   /** Names the next action on the primary button. `label` is empty if only time has to pass. */

@@ -36,7 +36,10 @@ function showAddress({ numbers }: Stage, { hash, lesson }: Opened): void {
 
 /** Tells the style sheet how much of a phone's window the picture covers, so that text is scrolled to below it. */
 function publishHeight(picture: HTMLElement): void {
-  const publish = () => document.body.style.setProperty("--stage-height", `${picture.offsetHeight}px`);
+  const publish = () => {
+    document.body.style.setProperty("--stage-height", `${picture.offsetHeight}px`);
+    document.querySelector<LearnLesson>("learn-lesson")?.keepInView();
+  };
   new ResizeObserver(publish).observe(picture);
 }
 
