@@ -52,14 +52,34 @@ func (w *world) runFaultFreePhase() {
 
 // runFaultFreeUntil runs rounds of the fault-free phase until reached returns true. It reports a violation if that
 // takes too long.
+//
+// Without pre-vote, Raft promises progress only with equal clocks: see raft.Config. So a cluster without it that is out
+// of time gets equal clocks, and the same time again.
 func (w *world) runFaultFreeUntil(what string, reached func() bool) {
 	deadline := w.now + faultFreeTimeout*w.set.ElectionTimeout
 	for !reached() {
+		if w.now > deadline && w.set.NoPreVote && w.equalizeClocks() {
+			deadline = w.now + faultFreeTimeout*w.set.ElectionTimeout
+		}
 		if w.checkingWholeRun = w.now > deadline; w.checkingWholeRun {
 			w.fail(ruleLive, "no %s in %v: %s", what, faultFreeTimeout*w.set.ElectionTimeout, w.describe())
 		}
 		w.faultFreeRound()
 	}
+}
+
+// equalizeClocks lets all clocks run at the true rate, and reports whether that has changed any.
+func (w *world) equalizeClocks() (changed bool) {
+	for _, s := range w.servers {
+		if s.clock.rate != 1000 {
+			w.do(Event{Kind: Clock, A: uint8(s.id), N: 1000})
+			changed = true
+		}
+	}
+	if changed && w.trace != nil {
+		w.trace.line("the clocks become equal")
+	}
+	return changed
 }
 
 // faultFreeRound advances time to the next deadline, but by at least faultFreeStep. Then every server does its pending

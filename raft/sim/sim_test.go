@@ -249,3 +249,18 @@ func TestTraces(t *testing.T) {
 		}
 	}
 }
+
+// In this run, a voter that cannot win has the faster clock, and keeps beginning the next term first.
+func TestProgressWithoutPreVoteNeedsEqualClocks(t *testing.T) {
+	tier.Once(t)
+	set := Draw(7185640737, 20000)
+	var transcript strings.Builder
+	r, err := Run(set, &transcript)
+	must.Succeed(t, err)
+	if r.Broken != nil {
+		t.Error(r.Broken)
+	}
+	if !strings.Contains(transcript.String(), "the clocks become equal") {
+		t.Error("the run no longer stalls with unequal clocks, so this test needs another seed")
+	}
+}
