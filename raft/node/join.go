@@ -85,7 +85,7 @@ func (n *Node) reviewMembers(now time.Duration, v raft.View) bool {
 	m.next = next
 	if to != raft.None {
 		n.noteAsked(to)
-		expelled = expelled && !n.recovery.history.Joining || n.isEmptyInitialVoter()
+		expelled = expelled && !n.recovery.history.Joining || n.isEmptyInitialVoter() || n.isDismissedJoiner()
 		n.cfg.Transport.Send(to, wire.AppendJoin(nil, n.header(), wire.Join{Expelled: expelled}))
 	}
 	return false
@@ -116,7 +116,7 @@ func (n *Node) changeMembers(now time.Duration) bool {
 		return false
 	}
 	for _, id := range d.Requested {
-		n.dismiss(id)
+		n.dismiss(id, known.Configuration)
 	}
 	for _, id := range d.Away {
 		n.emit(Event{Kind: EventExpired, Peer: id})
@@ -171,7 +171,7 @@ func (n *Node) handleJoin(f wire.Frame) {
 	case v.Role != raft.Leader:
 		reply.Code = wire.CodeNotLeader
 	case conf.IsMember(f.From):
-	case f.Join.Expelled:
+	case f.Join.Expelled || n.membership.dismissed[f.From]:
 		if n.notifyRemoved(f.From) {
 			return // the reply is sent after a linearizable read
 		}
@@ -206,7 +206,7 @@ func (n *Node) handleJoinReply(f wire.Frame) {
 	case n.now()-asked > joinReplyTimeout:
 		return
 	}
-	v, conf := n.view()
+	_, conf := n.view()
 	reply := &f.JoinReply
 	member := conf.IsMember(n.cfg.ID)
 	joiner := &n.membership.joiner
@@ -221,11 +221,7 @@ func (n *Node) handleJoinReply(f wire.Frame) {
 		n.reject(f.From, fmt.Errorf("%w: this is cluster %016x, you belong to %016x", ErrOtherCluster, f.Cluster, n.cluster))
 		n.noteForeign(f.From, f.Cluster) // the sender's greeting may have come before this server had a cluster
 	case reply.Code == wire.CodeRemoved:
-		wasMember := n.cluster != 0 && (member || v.LeftOut || n.isEmptyInitialVoter())
-		noOtherLeader := v.Leader == raft.None || v.Leader == f.From
-		if wasMember && noOtherLeader && n.recovery.believesRemoval(n.now(), f.From, v.CommitIndex) {
-			n.end(n.removalError())
-		}
+		n.handleRemoved(f.From)
 	case member:
 		joiner.Follow(reply.Leader)
 	default:
@@ -234,6 +230,19 @@ func (n *Node) handleJoinReply(f wire.Frame) {
 			n.membership.changes++
 		}
 	}
+}
+
+// handleRemoved stops this server, if it believes the server that says it was removed.
+func (n *Node) handleRemoved(from raft.ID) {
+	v := n.core.View()
+	followsAnother := v.Leader != raft.None && v.Leader != from
+	if n.cluster == 0 || followsAnother || !n.recovery.believesRemoval(n.now(), from, v.CommitIndex) {
+		return
+	}
+	if n.isJoining() && !n.isEmptyInitialVoter() {
+		n.noteDismissal(n.cfg.ID) // it has asked to be admitted, which a leader denies only after a dismissal
+	}
+	n.end(n.removalError())
 }
 
 // enterCluster stores the id of the cluster that admits this server. The server takes part in the cluster once the id

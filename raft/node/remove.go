@@ -16,15 +16,18 @@ import (
 //
 // A configuration does not say why it omits a server, and its format is fixed. So the leader passes the request on to
 // that server, ahead of the configuration. Older versions ignore that frame.
+//
+// A server that is still catching up keeps asking to join until that frame reaches it, which can take long on a slow
+// link. So the other members get the frame too, and none of them admits the server again over the same connection.
 
 var (
 	// ErrNotMember: the server to remove is not in the cluster.
 	ErrNotMember = errors.New("there is no such server in the cluster")
 	// ErrLastVoter: a cluster without voters could never decide anything again.
 	ErrLastVoter = errors.New("the cluster's only voter cannot be removed")
-	// ErrWouldLoseQuorum: the voters that would remain have no majority that answers the leader.
+	// ErrWouldLoseQuorum: the voters that would remain have no majority that answers the leader and has caught up.
 	ErrWouldLoseQuorum = errors.New("without that server, too few voters would be reachable for a quorum; " +
-		"first bring back or remove the voters that do not answer")
+		"first bring back or remove the voters that do not answer, and let the others catch up")
 )
 
 // leastRefuseAfter is the minimum time for which a leader waits for the remaining voters before it refuses a removal.
@@ -36,6 +39,8 @@ type removals struct {
 	calls []*removal
 	// requesters has, on the leader, the other members that have requested each member's removal.
 	requesters map[raft.ID][]raft.ID
+	// dismissed has the servers whose removal on request has begun during their present connection.
+	dismissed map[raft.ID]bool
 }
 
 // removal is one call of Remove.
@@ -66,19 +71,13 @@ func (r *removals) refuse(id raft.ID, t Transport, h wire.Header) {
 // Remove removes a server from the cluster, and waits until this is committed. Any member can call it, for any member,
 // itself and the leader included. The removed server stops with ErrRemoved.
 //
-// It fails with ErrWouldLoseQuorum, and changes nothing, unless a majority of the remaining voters answers the leader.
-// Without a leader it waits until ctx ends, and the server may then still be removed. It does nothing if ctx has ended
-// before the call.
+// It fails with ErrWouldLoseQuorum, and changes nothing, unless a majority of the remaining voters answers the leader and
+// has caught up. It fails with ErrNotMember or ErrLastVoter only after a linearizable read, which can fail with
+// ErrNoLeader. Otherwise, without a leader it waits until ctx ends, and the server may then still be removed. It does
+// nothing if ctx has ended before the call.
 func (n *Node) Remove(ctx context.Context, id raft.ID) error {
-	if err := ctx.Err(); err != nil {
+	if err := n.checkMembers(ctx, id, canBeRemoved); err != nil {
 		return err
-	}
-	conf := n.Status().Configuration
-	switch {
-	case !conf.IsMember(id):
-		return ErrNotMember
-	case len(conf.Voters) == 1 && conf.Voters[0] == id:
-		return ErrLastVoter
 	}
 	m, call := &n.membership, &removal{id, make(chan struct{}, 1)}
 	inLoop := func(f func()) { n.call(f, func(error) {}) }
@@ -111,19 +110,41 @@ func (n *Node) Remove(ctx context.Context, id raft.ID) error {
 	}
 }
 
+func canBeRemoved(conf raft.Configuration, id raft.ID) error {
+	switch {
+	case !conf.IsMember(id):
+		return ErrNotMember
+	case len(conf.Voters) == 1 && conf.Voters[0] == id:
+		return ErrLastVoter
+	}
+	return nil
+}
+
+// checkMembers returns the error of ctx, or that of check for the server id. This server's log may lack the latest
+// configuration, so it returns an error of check only after a linearizable read.
+func (n *Node) checkMembers(ctx context.Context, id raft.ID, check func(raft.Configuration, raft.ID) error) error {
+	if check(n.Status().Configuration, id) == nil {
+		return ctx.Err()
+	}
+	if _, err := n.Read(ctx); err != nil {
+		return err
+	}
+	return check(n.Status().Configuration, id)
+}
+
 // requestRemoval handles the request of the member from, which may be this server, to remove the member id.
 func (n *Node) requestRemoval(from, id raft.ID) {
 	m, self := &n.membership, n.cfg.ID
 	switch v, conf := n.view(); {
 	case v.Role != raft.Leader:
-		if from == v.Leader && id == self {
-			n.dismiss(self)
+		if from == v.Leader {
+			n.noteDismissal(id)
 		}
 		if from == self && v.Leader != raft.None {
 			n.cfg.Transport.Send(v.Leader, wire.AppendRemove(nil, n.header(), id))
 		}
 	case conf.IsMember(from) && conf.IsMember(id):
-		m.policy.Remove(id, n.now())
+		m.policy.Remove(id, n.now(), v.CommitIndex)
 		m.changes++
 		// Bound the map by clearing it. That is safe, because the members repeat their requests.
 		if m.requesters == nil || len(m.requesters) > raft.MaxMembers {
@@ -135,15 +156,38 @@ func (n *Node) requestRemoval(from, id raft.ID) {
 	}
 }
 
-// dismiss tells a member that it is being removed on request or, if that is this server, stores the fact.
-func (n *Node) dismiss(id raft.ID) {
-	if id == n.cfg.ID {
-		n.recovery.history.DismissedIn = n.core.View().Term
-		n.recovery.saveHistory()
-	} else {
-		n.cfg.Transport.Send(id, wire.AppendRemove(nil, n.header(), id))
+// dismiss tells a member, and the others of conf, that this leader is removing it on request.
+func (n *Node) dismiss(id raft.ID, conf raft.Configuration) {
+	n.noteDismissal(id)
+	for _, to := range conf.Members() {
+		if to != n.cfg.ID {
+			n.cfg.Transport.Send(to, wire.AppendRemove(nil, n.header(), id))
+		}
 	}
 }
+
+// noteDismissal records that the leader is removing a member on request. If that is this server, it stores the fact.
+func (n *Node) noteDismissal(id raft.ID) {
+	switch m := &n.membership; {
+	case id == n.cfg.ID:
+		n.recovery.history.DismissedIn = max(1, n.core.View().Term) // a new server may not have seen a term yet
+		n.recovery.saveHistory()
+	case n.peers[id]:
+		if m.dismissed == nil {
+			m.dismissed = map[raft.ID]bool{}
+		}
+		m.dismissed[id] = true
+	}
+}
+
+// isJoining reports whether this server's log may lack its admission, and so cannot show its removal either.
+func (n *Node) isJoining() bool {
+	v, conf := n.view()
+	return n.recovery.history.Joining || !conf.IsMember(n.cfg.ID) && !v.LeftOut
+}
+
+// isDismissedJoiner reports whether this server was told of its removal before it had caught up.
+func (n *Node) isDismissedJoiner() bool { return n.recovery.history.DismissedIn > 0 && n.isJoining() }
 
 // removalError returns ErrRemoved if this server has asked for its removal, or was told that somebody else has.
 // Otherwise it was removed for its absence or during it, and the result is ErrRemovedAway.
@@ -153,7 +197,7 @@ func (n *Node) removalError() error {
 	// A removal that a change of leader has interrupted counts only if it has reached this server's log.
 	reachedLog := v.LeftOut || conf.Joint()
 	dismissed := term > 0 && (term == v.Term || reachedLog)
-	if n.membership.requested(n.cfg.ID) || dismissed {
+	if n.membership.requested(n.cfg.ID) || dismissed || n.isDismissedJoiner() {
 		return ErrRemoved
 	}
 	return ErrRemovedAway

@@ -1,10 +1,13 @@
 package node
 
 import (
+	"context"
+	"errors"
 	"slices"
 	"testing"
 	"time"
 
+	"tabraft/raft"
 	"tabraft/raft/testkit/must"
 )
 
@@ -48,4 +51,70 @@ func TestSelfRemovalDoesNotCountAsAbsence(t *testing.T) {
 			t.Errorf("it stopped with: %v", err)
 		}
 	})
+}
+
+// Server 3 has missed the admission of server 4, and server 5 has not learned any member yet.
+func TestRemoveAndTransferDoNotTrustAStaleLog(t *testing.T) {
+	for name, call := range map[string]func(*Node, context.Context, raft.ID) error{
+		"Remove": (*Node).Remove, "Transfer": (*Node).Transfer,
+	} {
+		for _, caller := range []raft.ID{3, 5} {
+			ofThree(t, func(t *testing.T, c *cluster) {
+				c.servers[3].crash()
+				c.start(4)
+				c.untilVoter(4)
+				if caller != 3 {
+					c.start(3)
+				}
+				if err := call(c.start(caller).Node, t.Context(), 4); err != nil {
+					t.Errorf("%s at server %d: %v", name, caller, err)
+				}
+			})
+		}
+	}
+}
+
+func TestRemoveWithoutALeaderCannotTellWhoIsAMember(t *testing.T) {
+	ofThree(t, func(t *testing.T, c *cluster) {
+		c.servers[1].crash()
+		c.servers[2].crash()
+		if err := c.servers[3].Remove(t.Context(), 99); !errors.Is(err, ErrNoLeader) {
+			t.Errorf("Remove has returned %v", err)
+		}
+	})
+}
+
+// The voter that remains is far away, so it is always hundreds of entries behind the commitIndex.
+func TestRemoveIsNotRefusedUnderLoad(t *testing.T) {
+	ofThree(t, func(t *testing.T, c *cluster) {
+		leader := c.leader()
+		near, far := c.others(leader)[0], c.others(leader)[1]
+		c.delayFramesTo(far.id, 50*time.Millisecond)
+		load, stop := context.WithCancel(t.Context())
+		defer stop()
+		go func(n *Node) {
+			for load.Err() == nil {
+				for range 20 {
+					n.ProposeFunc([]byte("x"), 0, func(Result, error) {})
+				}
+				time.Sleep(time.Millisecond)
+			}
+		}(leader.Node)
+		time.Sleep(200 * time.Millisecond)
+		if lag := leader.Status().CommitIndex - far.Status().LastIndex; lag < 500 {
+			t.Fatalf("the load is too light: the far voter is %d entries behind", lag)
+		}
+		must.Succeed(t, leader.Remove(t.Context(), near.id))
+	})
+}
+
+func (c *cluster) delayFramesTo(id raft.ID, delay time.Duration) {
+	c.net.mu.Lock()
+	defer c.net.mu.Unlock()
+	c.net.extra = func(_, to raft.ID, _ []byte) time.Duration {
+		if to == id {
+			return delay
+		}
+		return 0
+	}
 }

@@ -35,13 +35,16 @@ type handover struct {
 // Transfer makes a voter the leader, and waits until it leads. Any server can call it. It fails
 // with
 //
-//   - ErrNotMember or raft.ErrNotVoter if the server cannot lead,
+//   - ErrNotMember or raft.ErrNotVoter if a linearizable read shows that the server cannot lead,
 //   - ErrNoLeader if there is no leader now,
 //   - raft.ErrTransferring if another transfer is in progress,
 //   - ErrNotTransferred if the server does not take over in time.
 //
 // It does nothing if ctx has ended before the call.
 func (n *Node) Transfer(ctx context.Context, target raft.ID) error {
+	if err := n.checkMembers(ctx, target, canLead); err != nil {
+		return err
+	}
 	return await(ctx, func(done func(error)) { n.call(func() { n.beginTransfer(target, done) }, done) })
 }
 
@@ -50,16 +53,18 @@ func (n *Node) transferTime() time.Duration {
 	return 2*n.electionTimeout() + transferSlack
 }
 
-func (n *Node) beginTransfer(target raft.ID, done func(error)) {
-	_, conf := n.view()
+func canLead(conf raft.Configuration, id raft.ID) error {
 	switch {
-	case !conf.IsMember(target):
-		done(ErrNotMember)
-	case !conf.IsVoter(target):
-		done(fmt.Errorf("%w: %s is a learner", raft.ErrNotVoter, target))
-	default:
-		n.transfers = append(n.transfers, &handover{target: target, done: done, until: n.now() + n.transferTime()})
+	case !conf.IsMember(id):
+		return ErrNotMember
+	case !conf.IsVoter(id):
+		return fmt.Errorf("%w: %s is a learner", raft.ErrNotVoter, id)
 	}
+	return nil
+}
+
+func (n *Node) beginTransfer(target raft.ID, done func(error)) {
+	n.transfers = append(n.transfers, &handover{target: target, done: done, until: n.now() + n.transferTime()})
 }
 
 // deadline returns the next time at which advanceTransfers must run even without an input.

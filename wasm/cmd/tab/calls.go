@@ -287,7 +287,7 @@ var controls = map[string]call{
 	}},
 	// remove(id: string): Promise<void>
 	//
-	// Removes a server, unless it is the only voter. A page that the room has not admitted yet knows no server.
+	// Removes a server, unless it is the only voter. The remaining voters need a majority that has caught up.
 	"remove": {blocks: true, needsID: true, do: func(s *tab.Server, a arguments) (any, error) {
 		ctx, cancel := context.WithTimeout(context.Background(), removeTimeout*time.Duration(s.Teaching().Slow))
 		defer cancel()

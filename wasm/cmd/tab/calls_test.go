@@ -54,8 +54,8 @@ func TestCalls(t *testing.T) {
 			{"link", `{"id": "000000000000000a"}`, `null`},
 			{"transfer", `{}`, "invalid"},
 			{"transfer", `{"id": "a server"}`, "invalid"},
-			{"transfer", `{"id": "000000000000000a"}`, "failed"},    // not a voter
-			{"campaign", `{"ids": ["000000000000000a"]}`, "failed"}, // that server is not connected
+			{"transfer", `{"id": "000000000000000a"}`, tab.CodeNoLeader}, // only a leader knows the members
+			{"campaign", `{"ids": ["000000000000000a"]}`, "failed"},      // that server is not connected
 			{"campaign", `{}`, `null`},
 			{"crash", `{}`, `null`},
 			{"put", `k`, tab.CodeStopped},

@@ -617,7 +617,7 @@ export interface Tabraft {
   transfer(id: string): Promise<void>;
   /** Takes a snapshot, and resolves when it is durable. `index` is its last included index. */
   snapshot(): Promise<{ index: number }>;
-  /** Removes a server, unless it is the only voter. A page that the room has not admitted yet knows no server. */
+  /** Removes a server, unless it is the only voter. The remaining voters need a majority that has caught up. */
   remove(id: string): Promise<void>;
   /** Rotates the room's key, which invalidates the old invite link. Servers that are not connected at that moment need
    * the new link to return. */

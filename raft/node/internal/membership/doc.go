@@ -14,7 +14,8 @@
 //  2. A server enters only as a learner, and only if it has asked to.
 //  3. A learner is promoted only if it has answered recently and has caught up with the log.
 //  4. A member is removed only on request, or after it has been disconnected for Policy.RemoveAfter.
-//  5. A voter is removed on request only if a majority of the remaining voters has answered since the request.
+//  5. A voter is removed on request only if a majority of the remaining voters has answered since the request,
+//     and has stored the entries that were committed before it.
 //  6. With a dynamic quorum, votes move only to an odd number of servers on different devices, which include the host
 //     if it is present, and of which a majority has just answered.
 package membership

@@ -46,7 +46,7 @@ func (p *Policy) dynamicVoters(c *Cluster, voters, learners []raft.ID) (_, _ []r
 	if chosen = chosen[:min(len(chosen), p.Voters)]; len(chosen) > 0 && len(chosen)%2 == 0 {
 		chosen = chosen[:len(chosen)-1]
 	}
-	if !c.majorityAnswered(chosen, c.Now-confirmWithin) {
+	if !c.majorityAnswered(chosen, moment{time: c.Now - confirmWithin}) {
 		return voters, learners
 	}
 	return chosen, without(members, chosen...)

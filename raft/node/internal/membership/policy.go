@@ -29,17 +29,26 @@ type Policy struct {
 	Voters int
 	// RemoveAfter is how long a member may be disconnected. With 0, no member is removed automatically.
 	RemoveAfter time.Duration
-	// RefuseAfter is how long a request to remove a voter waits for a majority of the remaining voters to answer.
+	// RefuseAfter is how long a request to remove a voter waits for a majority of the remaining voters to answer, and
+	// to store the entries that were committed before the request.
 	RefuseAfter time.Duration
 
 	// joining has the servers that have asked to join. After Decide, all are connected and none is a member.
 	joining map[raft.ID]bool
-	// leaving has the time at which each member's removal was first requested. After Decide, all are members. It has
+	// leaving has the moment at which each member's removal was first requested. After Decide, all are members. It has
 	// at most raft.MaxMembers entries.
-	leaving map[raft.ID]time.Duration
+	leaving map[raft.ID]moment
 	// refused has the time at which each removal was last refused. Policy.Remove deletes the old ones.
 	refused map[raft.ID]time.Duration
 }
+
+// A moment is a time, with the leader's commitIndex at that time.
+type moment struct {
+	time      time.Duration
+	committed uint64
+}
+
+func later(a, b moment) moment { return moment{max(a.time, b.time), max(a.committed, b.committed)} }
 
 // Cluster is a leader's knowledge of its cluster at one moment.
 type Cluster struct {
@@ -88,16 +97,16 @@ func (p *Policy) Admit(id raft.ID) {
 
 // Remove records a request to remove a member. Repeating a request has no effect. A request that arrives just after a
 // refusal is ignored, because its sender may not have received the refusal yet.
-func (p *Policy) Remove(id raft.ID, now time.Duration) {
+func (p *Policy) Remove(id raft.ID, now time.Duration, commitIndex uint64) {
 	if p.leaving == nil {
-		p.leaving, p.refused = map[raft.ID]time.Duration{}, map[raft.ID]time.Duration{}
+		p.leaving, p.refused = map[raft.ID]moment{}, map[raft.ID]time.Duration{}
 	}
 	maps.DeleteFunc(p.refused, func(_ raft.ID, at time.Duration) bool { return now-at >= responsiveWithin })
 	if _, refused := p.refused[id]; refused {
 		return
 	}
 	if _, known := p.leaving[id]; !known && len(p.leaving) < raft.MaxMembers {
-		p.leaving[id] = now
+		p.leaving[id] = moment{now, commitIndex}
 	}
 }
 
@@ -114,7 +123,7 @@ func Changing(v raft.View, conf raft.Configuration) bool {
 func (p *Policy) Decide(c *Cluster) (d Decision) {
 	conf := &c.Configuration
 	maps.DeleteFunc(p.joining, func(id raft.ID, _ bool) bool { return conf.IsMember(id) || !c.Connected[id] })
-	maps.DeleteFunc(p.leaving, func(id raft.ID, _ time.Duration) bool { return !conf.IsMember(id) })
+	maps.DeleteFunc(p.leaving, func(id raft.ID, _ moment) bool { return !conf.IsMember(id) })
 	busy := Changing(c.View, *conf) || c.Transferring != raft.None
 	switch {
 	case busy || len(p.joining)+len(p.leaving) > 0:
@@ -145,9 +154,10 @@ func (p *Policy) Decide(c *Cluster) (d Decision) {
 //
 // A configuration takes effect as soon as it is in the log, so a change to voters without a live majority can be
 // neither committed nor undone. A server may have failed just before the request, so only answers after the request
-// count.
+// count. A voter that answers may still be far behind, and would stop all commits until it has caught up. So it must
+// also have the entries that were committed at the request. Unlike a limit on the lag, that holds under any load.
 func (p *Policy) reviewRemovals(c *Cluster) (removed, refused []raft.ID) {
-	var since time.Duration // the latest request among the voters in removed
+	var since moment // the latest request among the voters in removed
 	for _, id := range slices.Sorted(maps.Keys(p.leaving)) {
 		if !c.Configuration.IsVoter(id) {
 			removed = append(removed, id)
@@ -159,9 +169,9 @@ func (p *Policy) reviewRemovals(c *Cluster) (removed, refused []raft.ID) {
 			continue
 		}
 		switch voters, _ := p.assignVotes(c, append(removed, id)); {
-		case c.majorityAnswered(voters, max(since, requested)):
-			removed, since = append(removed, id), max(since, requested)
-		case c.Now-requested >= p.RefuseAfter:
+		case c.majorityAnswered(voters, later(since, requested)):
+			removed, since = append(removed, id), later(since, requested)
+		case c.Now-requested.time >= p.RefuseAfter:
 			refused, p.refused[id] = append(refused, id), c.Now
 			delete(p.leaving, id)
 		}
@@ -178,16 +188,17 @@ func (p *Policy) assignVotes(c *Cluster, removed []raft.ID) (voters, learners []
 	return p.fixedVoters(c, voters, learners)
 }
 
-// majorityAnswered reports whether a majority of the given voters is connected and has answered later than the given
-// time. The leader counts if it is one of them.
-func (c *Cluster) majorityAnswered(voters []raft.ID, after time.Duration) bool {
+// majorityAnswered reports whether a majority of the given voters is connected, has answered after a moment, and
+// has stored the entries that were committed then. The leader counts if it is one of them.
+func (c *Cluster) majorityAnswered(voters []raft.ID, after moment) bool {
 	live := 0
 	if slices.Contains(voters, c.ID) {
 		live++
 	}
 	for _, f := range c.Progress {
 		// Match is 0 until a follower has answered this leader, whereas LastHeard starts at the election.
-		if slices.Contains(voters, f.ID) && c.counts(f.ID) && f.Match > 0 && f.LastHeard > after {
+		hasAnswered := f.Match > 0 && f.LastHeard > after.time
+		if slices.Contains(voters, f.ID) && c.counts(f.ID) && hasAnswered && f.Match >= after.committed {
 			live++
 		}
 	}

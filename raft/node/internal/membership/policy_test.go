@@ -86,7 +86,7 @@ func TestDecide(t *testing.T) {
 			c.Connected[id] = true
 		}
 		for _, id := range test.leaving {
-			p.Remove(id, c.Now-growInterval)
+			p.Remove(id, c.Now-growInterval, c.CommitIndex)
 		}
 		d := p.Decide(c)
 		due := slices.Sorted(maps.Keys(d.Due))
@@ -120,13 +120,15 @@ func TestRemovalNeedsALiveMajorityOfTheRemainingVoters(t *testing.T) {
 			func(c *Cluster) { c.Progress[1].LastHeard -= refuseAfter }, []raft.ID{2}, []raft.ID{2}},
 		"another one has not answered the new leader": {
 			func(c *Cluster) { c.Progress[1].Match = 0 }, []raft.ID{2}, []raft.ID{2}},
+		"another one lacks an entry that was committed before the request": {
+			func(c *Cluster) { c.Progress[1].Match-- }, []raft.ID{2}, []raft.ID{2}},
 		"another one is recovering": {func(c *Cluster) { c.Abstaining = []raft.ID{3} }, []raft.ID{2}, []raft.ID{2}},
 		"all at once":               {func(*Cluster) {}, []raft.ID{1, 2, 3}, []raft.ID{3}},
 	} {
 		p, c := newPolicy(), newCluster([]raft.ID{1, 2, 3}, nil, silence{2: here, 3: here})
 		test.prepare(c)
 		for _, id := range test.remove {
-			p.Remove(id, c.Now-refuseAfter)
+			p.Remove(id, c.Now-refuseAfter, c.CommitIndex)
 		}
 		d := p.Decide(c)
 		want := without([]raft.ID{1, 2, 3}, without(test.remove, test.refused...)...)
@@ -134,8 +136,8 @@ func TestRemovalNeedsALiveMajorityOfTheRemainingVoters(t *testing.T) {
 			t.Errorf("%s: refused %v with voters %v, want %v with %v", name, d.Refused, d.Voters, test.refused, want)
 		}
 		for _, id := range d.Refused {
-			p.Remove(id, c.Now+RetryInterval)
-			if p.leaving[id] != 0 {
+			p.Remove(id, c.Now+RetryInterval, c.CommitIndex)
+			if _, accepted := p.leaving[id]; accepted {
 				t.Errorf("%s: a request that crossed its refusal was accepted", name)
 			}
 		}
@@ -174,7 +176,7 @@ func randomCluster(r *rand.Rand) (*Policy, *Cluster) {
 		switch member := c.Configuration.IsMember(id); {
 		case r.IntN(8) > 0:
 		case member:
-			p.Remove(id, c.Now-time.Duration(1+r.IntN(3000))*time.Millisecond)
+			p.Remove(id, c.Now-time.Duration(1+r.IntN(3000))*time.Millisecond, c.CommitIndex)
 		default:
 			p.Admit(id)
 			c.Connected[id] = true
@@ -211,9 +213,10 @@ func TestDecisionsKeepTheInvariants(t *testing.T) {
 			away := !c.Connected[id] && c.Now-progress[id].LastHeard >= removeAfter
 			requested, asked := leaving[id]
 			check(4, asked || away)
-			silent := slices.DeleteFunc(slices.Clone(d.Voters),
-				func(v raft.ID) bool { return progress[v].LastHeard > requested })
-			check(5, away || !before.IsVoter(id) || 2*len(silent) < len(d.Voters))
+			unready := slices.DeleteFunc(slices.Clone(d.Voters), func(v raft.ID) bool {
+				return progress[v].LastHeard > requested.time && (v == c.ID || progress[v].Match >= requested.committed)
+			})
+			check(5, away || !before.IsVoter(id) || 2*len(unready) < len(d.Voters))
 		}
 		promoted := slices.ContainsFunc(before.Learners, after.IsVoter)
 		demoted := slices.ContainsFunc(d.Learners, before.IsVoter)
@@ -228,7 +231,8 @@ func TestDecisionsKeepTheInvariants(t *testing.T) {
 			check(6, votes <= 1 && (i > 0 || !present || votes == 1))
 			voting += votes
 		}
-		check(6, voting == len(d.Voters) && voting%2 == 1 && c.majorityAnswered(d.Voters, c.Now-confirmWithin))
+		justAnswered := c.majorityAnswered(d.Voters, moment{time: c.Now - confirmWithin})
+		check(6, voting == len(d.Voters) && voting%2 == 1 && justAnswered)
 	}
 }
 

@@ -8,6 +8,7 @@
 //	scripts_test.go     fixed episodes, each of which needs one rule of recovery
 //	episodes_test.go    crashes, partitions and losses of data
 //	operations_test.go  what operators do, and do wrong: restores, spares, machines that return
+//	removal_test.go     Remove while a server catches up over a slow link
 //	operator_test.go    the operator, who follows the advice in the logs
 //	settle_test.go      the fault-free period: liveness and one history
 //	guarantee_test.go   what must hold under which losses; no check is ever turned off

@@ -94,7 +94,7 @@ func (c *cluster) randomFaults() {
 	all := []func(){
 		c.crashOne, c.powerCut, c.partition, c.isolateOne, c.copyAll, c.damageOne, c.damageOne, c.damageMinority,
 		c.join, c.remove, c.replaceOne, c.snapshot, c.transfer, c.checkWaiting, c.fillDisk, c.stallOne,
-		c.bootRetired,
+		c.bootRetired, c.throttleOne,
 	}
 	steps := []func(){c.restartSome, c.heal}
 	for range 2 + c.random.IntN(5) {
@@ -372,6 +372,13 @@ func (c *cluster) isolate(s *host) {
 	packets := c.random.IntN(24)
 	c.note("%d is isolated after %d more packets", s.id, packets)
 	c.network.isolate(s.address, packets)
+}
+
+func (c *cluster) throttleOne() { c.throttle(pick(c, c.servers)) }
+
+func (c *cluster) throttle(s *host) {
+	c.note("%d gets a slow link", s.id)
+	c.network.throttle(s.address)
 }
 
 func (c *cluster) heal() {

@@ -33,11 +33,16 @@ type network struct {
 	blocked   map[direction]bool
 	// allowance has, for some machines, the number of packets that they may still receive before they are isolated.
 	allowance map[address]int
+	// slow has the machines that receive only slowRate bytes per second on each connection.
+	slow map[address]bool
 }
+
+// slowRate is in bytes per second. A slow machine receives slowPiece bytes at a time.
+const slowRate, slowPiece = 20_000, 1000
 
 func newNetwork() *network {
 	return &network{listeners: map[address]*endpoint{}, conns: map[*conn]bool{}, blocked: map[direction]bool{},
-		allowance: map[address]int{}}
+		allowance: map[address]int{}, slow: map[address]bool{}}
 }
 
 // change runs f with the mutex held, and then wakes all readers.
@@ -61,7 +66,15 @@ func (w *network) block(from, to address) { w.change(func() { w.blocked[directio
 // isolate partitions a machine after it has received a given number of packets.
 func (w *network) isolate(a address, packets int) { w.change(func() { w.allowance[a] = packets }) }
 
-func (w *network) heal() { w.change(func() { clear(w.blocked); clear(w.allowance) }) }
+func (w *network) throttle(a address) { w.change(func() { w.slow[a] = true }) }
+
+func (w *network) heal() {
+	w.change(func() {
+		clear(w.blocked)
+		clear(w.allowance)
+		clear(w.slow)
+	})
+}
 
 func (w *network) partitioned() bool {
 	w.mu.Lock()
@@ -154,6 +167,7 @@ type conn struct {
 	wake     sync.Cond
 	timer    *time.Timer // signals wake
 	arriving []packet
+	busy     time.Time // until then, a slow machine is still receiving earlier bytes
 	deadline time.Time
 	broken   bool
 }
@@ -184,18 +198,11 @@ func (c *conn) Read(b []byte) (int, error) {
 		next := c.deadline
 		if len(c.arriving) > 0 && w.passes(c.peer.owner.address, at) {
 			p := &c.arriving[0]
-			if next = p.due; time.Until(next) <= 0 {
-				if p.data == nil {
-					return 0, io.EOF
-				}
-				n := copy(b, p.data)
-				if p.data = p.data[n:]; len(p.data) == 0 {
-					c.arriving = c.arriving[1:]
-					if w.allowance[at] > 0 {
-						w.allowance[at]--
-					}
-				}
-				return n, nil
+			if next = p.due; next.Before(c.busy) {
+				next = c.busy
+			}
+			if time.Until(next) <= 0 {
+				return c.receive(b)
 			}
 		}
 		if time.Until(next) <= 0 {
@@ -204,6 +211,26 @@ func (c *conn) Read(b []byte) (int, error) {
 		c.timer.Reset(time.Until(next))
 	}
 	return 0, net.ErrClosed
+}
+
+// receive reads from the first packet, which has arrived.
+func (c *conn) receive(b []byte) (int, error) {
+	w, at, p := c.owner.network, c.owner.address, &c.arriving[0]
+	if p.data == nil {
+		return 0, io.EOF
+	}
+	if w.slow[at] {
+		b = b[:min(len(b), len(p.data), slowPiece)]
+		c.busy = time.Now().Add(time.Duration(len(b)) * time.Second / slowRate)
+	}
+	n := copy(b, p.data)
+	if p.data = p.data[n:]; len(p.data) == 0 {
+		c.arriving = c.arriving[1:]
+		if w.allowance[at] > 0 {
+			w.allowance[at]--
+		}
+	}
+	return n, nil
 }
 
 func (c *conn) Write(b []byte) (int, error) {

@@ -126,7 +126,7 @@ func (c *cluster) runEpisodes() {
 	kinds := []func(){
 		c.randomFaults, c.randomFaults, c.randomFaults, c.randomFaults, c.randomFaults, c.randomFaults,
 		c.oldCopies, c.blackout, c.minorityDown, c.forcedRecovery, c.forcedRecovery, c.slowLeader,
-		func() { c.badSector() },
+		c.removeDuringCatchUp, c.removeDuringCatchUp, func() { c.badSector() },
 	}
 	if !c.room {
 		kinds = append(kinds, c.interruptedRecovery, c.restoreBackup, c.spareWithData, c.mistakenRestore, c.siteReturns,

@@ -1,0 +1,190 @@
+//go:build !js
+
+package servertest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"tabraft/raft/node"
+)
+
+// A backlog takes half a minute over a slow link, unless a snapshot replaces it.
+const backlogCommands, backlogCommandBytes = 100, 6000
+
+// removalLimit is how long Remove may take, and then the removed server to stop. Both can wait for a slow link.
+const removalLimit = time.Minute
+
+// removeDuringCatchUp lets one server catch up slowly, and asks any server to remove any server.
+func (c *cluster) removeDuringCatchUp() {
+	if len(c.servers) < 3 || len(c.servers) >= maxServers {
+		return
+	}
+	slow := pick(c, []func() *host{c.slowReturn, c.slowReplacement, c.slowJoin})()
+	c.pause()
+	target := pick(c, []*host{slow, pick(c, c.servers)})
+	target.leaving = true
+	if !c.minorityLost() {
+		target.leaving = false
+		return
+	}
+	c.checkRemoval(pick(c, c.running()), target, c.chance(3))
+}
+
+func (c *cluster) writeBacklog() {
+	c.commits(progressLimit)
+	c.note("clients write a backlog")
+	for range backlogCommands {
+		c.checker.write(c.leader().incarnation, backlogCommandBytes)
+	}
+	c.commits(progressLimit)
+}
+
+// slowReturn restarts a server that has missed many writes. It returns that server, like the next two functions.
+func (c *cluster) slowReturn() *host {
+	s := pick(c, c.servers)
+	c.note("%d crashes, and falls behind", s.id)
+	c.crash(s, false)
+	c.writeBacklog()
+	return c.startSlowly(s)
+}
+
+// slowReplacement gives a server an empty directory.
+func (c *cluster) slowReplacement() *host {
+	s := pick(c, c.servers)
+	if c.room || !c.mayDamage(s) {
+		return c.slowReturn()
+	}
+	c.writeBacklog()
+	c.note("%d loses its directory", s.id)
+	c.empty(s)
+	s.join, s.list = true, listOf(c.servers...)
+	return c.startSlowly(s)
+}
+
+// slowJoin adds a new server.
+func (c *cluster) slowJoin() *host {
+	c.writeBacklog()
+	return c.startSlowly(c.add(true))
+}
+
+// startSlowly starts a server behind a slow link, and waits until it is a member.
+func (c *cluster) startSlowly(s *host) *host {
+	c.throttle(s)
+	c.start(s)
+	if !c.until(progressLimit, func() bool { return c.isMember(s) && s.incarnation != nil && s.Status().Leader != 0 }) {
+		c.fail("endless wait: server %d does not begin to catch up", s.id)
+	}
+	return s
+}
+
+// isMember reports whether there is a leader whose configuration has a server.
+func (c *cluster) isMember(s *host) bool {
+	leader := c.leader()
+	if leader == nil {
+		return false
+	}
+	conf := leader.Status().Configuration
+	return conf.IsMember(s.id)
+}
+
+// checkRemoval calls Remove, and checks that its result is true and that writes go on. With handOver, the leader
+// changes as soon as the call has returned.
+func (c *cluster) checkRemoval(at, target *host, handOver bool) error {
+	c.note("%d is asked to remove %d", at.id, target.id)
+	result, n := make(chan error, 1), at.Node
+	ctx, cancel := context.WithTimeout(context.Background(), removalLimit)
+	defer cancel()
+	go func() { result <- n.Remove(ctx, target.id) }()
+	c.mustKeepServing(func() bool { return len(result) > 0 })
+	err := <-result
+	c.note("Remove returns %v", err)
+	if handOver {
+		c.handOver()
+	}
+	switch {
+	case err == nil:
+		c.mustStayRemoved(target)
+	case errors.Is(err, node.ErrWouldLoseQuorum), errors.Is(err, node.ErrNoLeader): // these change nothing
+		target.leaving = false
+	default:
+		c.fail("failed removal: %v", err)
+	}
+	c.mustKeepServing(func() bool { return true })
+	return err
+}
+
+// handOver restarts the leader as an upgrade does.
+func (c *cluster) handOver() {
+	if s := c.leader(); s != nil && !s.leaving && !c.assumeRollback {
+		c.note("%d hands over, and restarts", s.id)
+		s.HandOver()
+		c.crash(s, false)
+		c.start(s)
+	}
+}
+
+// mustKeepServing checks that writes commit without a long pause, at least once and until a condition holds.
+func (c *cluster) mustKeepServing(until func() bool) {
+	for {
+		if !c.commits(noticeLimit) {
+			c.fail("stalled removal: no write has committed for %v", noticeLimit)
+		}
+		if until() {
+			return
+		}
+	}
+}
+
+// mustStayRemoved checks that a server stops, and that no leader admits it meanwhile.
+func (c *cluster) mustStayRemoved(s *host) {
+	if !c.until(removalLimit, func() bool {
+		if c.isMember(s) {
+			c.fail("undone removal: server %d is a member again", s.id)
+		}
+		return s.incarnation == nil
+	}) {
+		c.fail("endless wait: the removed server %d does not stop", s.id)
+	}
+}
+
+func TestRemovalBesideALaggingVoterIsRefused(t *testing.T) {
+	script(t, 3, func(c *cluster) {
+		slow := c.slowReturn()
+		for _, target := range without(c.servers, slow) {
+			target.leaving = true
+			if err := c.checkRemoval(c.leader(), target, false); !errors.Is(err, node.ErrWouldLoseQuorum) {
+				c.fail("Remove has returned %v", err)
+			}
+		}
+		c.settle()
+	})
+}
+
+func TestServerThatIsRemovedWhileItCatchesUpStaysOut(t *testing.T) {
+	ways := map[string]func(*cluster) *host{
+		"new": (*cluster).slowJoin, "emptied": (*cluster).slowReplacement, "behind": (*cluster).slowReturn,
+	}
+	for name, startSlowly := range ways {
+		for _, handOver := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, ", handOver=", handOver), func(t *testing.T) {
+				script(t, 3, func(c *cluster) {
+					slow := startSlowly(c)
+					c.run(time.Second)
+					slow.leaving = true
+					if err := c.checkRemoval(c.leader(), slow, handOver); err != nil {
+						c.fail("Remove has returned %v", err)
+					}
+					c.note("a supervisor restarts %d", slow.id)
+					c.others = append(c.others, slow)
+					c.start(slow)
+					c.mustStayRemoved(slow)
+					c.settle()
+				})
+			})
+		}
+	}
+}
