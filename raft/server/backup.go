@@ -82,7 +82,7 @@ func replayDir(path string, machine node.StateMachine) (last node.ReadResult, so
 		slog.Warn("this directory has lost data, so its backup may lack acknowledged commands: compare other "+
 			"directories and backups", "directory", path, "reason", lost)
 	}
-	history := recovery.DecodeHistory(log.LoadRecovery().History)
+	history := storedHistory(log)
 	last, err = node.Replay(log, snapshots, machine)
 	return last, history.Lineage(log.Meta().Cluster), err
 }

@@ -38,7 +38,7 @@ const unfinishedRestore = "a restore is unfinished: start all servers with Resto
 // setClusterIdentity sets the fields of a node.Config that say which cluster the server belongs to.
 func setClusterIdentity(c *node.Config, log *wal.Log, cfg *Config) error {
 	was, id, r := log.Meta(), raft.ID(cfg.ID), log.LoadRecovery()
-	history := recovery.DecodeHistory(r.History)
+	history := storedHistory(log)
 	if err := cfg.validate(log.IsNew() && !cfg.Join); err != nil {
 		return err
 	}
@@ -77,21 +77,35 @@ func setClusterIdentity(c *node.Config, log *wal.Log, cfg *Config) error {
 	}
 	c.ID, c.Repair = id, true
 	c.Admitted = func(cluster uint64) error {
-		if cfg.Restore != "" && !wasRestored(cluster) {
+		isSource := history.Lineage(0).Succeeds(lineage.Record{ID: cluster})
+		if cfg.Restore != "" && (isSource || !wasRestored(cluster)) {
 			return errors.New("the old cluster still runs: to rejoin it, leave out Restore. To replace it and lose " +
 				"its later writes, stop all servers and move their directories away")
 		}
-		isSource := history.Lineage(0).Succeeds(lineage.Record{ID: cluster})
 		if r.Lost == unfinishedRestore && !wasRestored(cluster) && !isSource {
 			return errors.New("the others have a cluster without the backup, and " + unfinishedRestore)
+		}
+		if cfg.Restore != "" && storedHistory(log).Joining {
+			cfg.Logger.Warn("not restoring, because the others have the cluster of an earlier restore, which this "+
+				"server joins. To replace it, stop all servers and move their directories away", "backup", cfg.Restore)
 		}
 		return log.SetMeta(wal.Meta{ID: id, Cluster: cluster})
 	}
 	if !cfg.Join {
-		c.Bootstrap = func() (node.Bootstrap, error) { return cfg.bootstrap(log) }
+		c.Bootstrap = func() (node.Bootstrap, error) {
+			b, err := cfg.bootstrap(log)
+			if cfg.Restore != "" {
+				history = storedHistory(log) // now it has the backup's ancestry
+			}
+			return b, err
+		}
 		c.BootstrapWithMajority = cfg.BootstrapWithMajority
 	}
 	return nil
+}
+
+func storedHistory(log *wal.Log) recovery.History {
+	return recovery.DecodeHistory(log.LoadRecovery().History)
 }
 
 // bootstrap returns the node.Bootstrap with which this server would start a new cluster, and stores the ancestry of

@@ -232,7 +232,11 @@ var scriptedMutants = []script{
 		{"an unfinished restore joins an empty cluster", serverStart, "r.Lost == unfinishedRestore", "false"},
 	}},
 	{"server/internal/servertest.TestRestoreDoesNotJoinTheOldCluster", []patch{
-		{"a restore joins the old cluster", serverStart, "cfg.Restore != \"\" && !wasRestored(cluster)", "false"},
+		{"a restore joins the old cluster", serverStart, "(isSource || !wasRestored(cluster))", "false"},
+		{"a second restore joins the old cluster", serverStart, "(isSource || ", "("},
+	}},
+	{"server/internal/servertest.TestRestoreWarnsIfItJoinsARestoredCluster", []patch{
+		{"a restore is ignored silently", serverStart, "storedHistory(log).Joining", "false"},
 	}},
 	{"server/internal/servertest.TestEmptiedLogStartsNoEmptyCluster", []patch{
 		{"a snapshot is no sign of a lost log", "node/wal/length.go", "d.hasOnlySnapshot(d.identity.path)", "false"},

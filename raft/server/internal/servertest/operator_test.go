@@ -17,16 +17,17 @@ import (
 
 // The operator acts on these phrases of the log.
 const (
-	adviceMoveAway   = "move this directory away and start again with Join"
-	adviceRejoin     = "start it with Join and an empty directory"
-	adviceAcceptLoss = "call AcceptLoss"
-	adviceRestore    = "restore a backup"
-	adviceAccident   = "lost their data by accident"
-	adviceUnlist     = "take removed ones off the list"
-	adviceChoose     = "ignoring a server"
-	adviceLeader     = "until a leader"
-	adviceUnfinished = "a restore is unfinished"
-	adviceSharedID   = "one's id"
+	adviceMoveAway     = "move this directory away and start again with Join"
+	adviceRejoin       = "start it with Join and an empty directory"
+	adviceAcceptLoss   = "call AcceptLoss"
+	adviceRestore      = "restore a backup"
+	adviceAccident     = "lost their data by accident"
+	adviceUnlist       = "take removed ones off the list"
+	adviceChoose       = "ignoring a server"
+	adviceLeader       = "until a leader"
+	adviceUnfinished   = "a restore is unfinished"
+	adviceNotRestoring = "not restoring"
+	adviceSharedID     = "one's id"
 )
 
 // backup is a file for Config.Restore, which is known to begin with the given commands.

@@ -198,16 +198,46 @@ func TestUnfinishedRestoreJoinsOnlyAClusterWithItsData(t *testing.T) {
 
 func TestRestoreDoesNotJoinTheOldCluster(t *testing.T) {
 	script(t, 3, func(c *cluster) {
-		b, s := c.takeBackup(), c.find(3)
-		c.empty(s)
-		c.servers, c.others, s.restore = without(c.servers, s), []*host{s}, b.file
-		c.start(s)
-		c.run(noticeLimit)
-		if s.halted == nil || !strings.Contains(s.halted.Error(), "to rejoin it, leave out Restore") {
-			c.fail("forgotten restore: server 3 does not stop")
+		for range 3 { // from the second round on, the old cluster was itself restored
+			b, s := c.takeBackup(), c.find(3)
+			c.empty(s)
+			c.servers, c.others, s.restore = without(c.servers, s), []*host{s}, b.file
+			c.start(s)
+			c.run(noticeLimit)
+			if s.halted == nil || !strings.Contains(s.halted.Error(), "to rejoin it, leave out Restore") {
+				c.fail("forgotten restore: server 3 does not stop")
+			}
+			c.servers, c.others, s.restore, s.halted = append(c.servers, s), nil, "", nil
+			c.settle()
+			c.restoreAll(b)
+			c.settle()
 		}
-		c.servers, c.others, s.restore, s.halted = append(c.servers, s), nil, "", nil
+	})
+}
+
+// The server may be late for the restore, or may have lost its disk since. So it joins, but not silently.
+func TestRestoreWarnsIfItJoinsARestoredCluster(t *testing.T) {
+	script(t, 3, func(c *cluster) {
+		older := c.takeBackup()
+		c.commits(progressLimit)
+		restored := c.takeBackup()
+		c.prepareRestore(restored)
+		c.restartAll()
 		c.settle()
+		for _, s := range c.servers {
+			if s.says(adviceNotRestoring) {
+				c.fail("false warning: server %d has restored the backup", s.id)
+			}
+		}
+		for _, b := range []backup{restored, older} {
+			s := c.find(3)
+			c.empty(s)
+			s.restore = b.file
+			c.settle()
+			if !s.says(adviceNotRestoring) {
+				c.fail("forgotten restore: server 3 has joined without a warning")
+			}
+		}
 	})
 }
 
