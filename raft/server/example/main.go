@@ -9,15 +9,19 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
 	"flag"
 	"fmt"
 	"log"
 	"net/http"
 	"os"
+	"strconv"
 	"strings"
+	"time"
 	"unicode/utf8"
 
+	"tabraft/raft"
 	"tabraft/raft/server"
 )
 
@@ -84,6 +88,20 @@ func main() {
 			return
 		}
 		fmt.Fprintln(w, owner)
+	})
+	http.HandleFunc("DELETE /servers/{id}", func(w http.ResponseWriter, r *http.Request) {
+		member, err := strconv.ParseUint(r.PathValue("id"), 10, 64)
+		if err != nil {
+			http.Error(w, "give the number of a server", http.StatusBadRequest)
+			return
+		}
+		ctx, cancel := context.WithTimeout(r.Context(), 30*time.Second) // without a leader, Remove keeps waiting
+		defer cancel()
+		if err := s.Remove(ctx, raft.ID(member)); err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			return
+		}
+		fmt.Fprintln(w, "removed")
 	})
 	http.HandleFunc("GET /backup", s.ServeBackup)
 	http.HandleFunc("GET /metrics", s.ServeMetrics)

@@ -33,6 +33,7 @@ type manual struct {
 	clients  []string // the HTTP address of each server
 	log      *os.File // what all commands have written to standard error
 	running  map[int]*exec.Cmd
+	claims   int // the number of names that survivesEachStop has claimed
 }
 
 var (
@@ -41,13 +42,14 @@ var (
 )
 
 func readManual(t *testing.T) *manual {
-	root, addresses := doctest.Root(t), fixture.Addresses(t, 8)
-	m := &manual{t: t, dir: t.TempDir(), commands: doctest.Lines(t), clients: addresses[4:], running: map[int]*exec.Cmd{}}
+	root, addresses := doctest.Root(t), fixture.Addresses(t, 9)
+	m := &manual{t: t, dir: t.TempDir(), commands: doctest.Lines(t), clients: addresses[4:8], running: map[int]*exec.Cmd{}}
 	pairs := []string{"HOST/tabraft@main", "'" + root + "'", "-host localhost", "-host 127.0.0.1"}
 	for i, host := range []string{"one", "two", "three", "four"} {
 		pairs = append(pairs, host+".example.org:7001", addresses[i], host+".example.org", "127.0.0.1",
 			fmt.Sprint("localhost:", 7001+i), addresses[i], fmt.Sprint("localhost:", 8001+i), m.clients[i])
 	}
+	pairs = append(pairs, "new.example.org:7001", addresses[8])
 	m.local = strings.NewReplacer(pairs...)
 	var err error
 	m.log, err = os.Create(filepath.Join(m.dir, "log"))
@@ -136,6 +138,20 @@ func (m *manual) claim(id int, name, owner string) {
 		out, _ := m.shell(fmt.Sprintf("curl -s -d for=%s %s/%s", owner, m.clients[id-1], name)).Output()
 		return string(out) == owner+"\n"
 	})
+}
+
+// survivesEachStop stops each of the given servers in turn, writes meanwhile, and starts it again with a command.
+func (m *manual) survivesEachStop(command string, ids ...int) {
+	m.t.Helper()
+	for i, id := range ids {
+		m.await(id, "/metrics", "\ntabraft_recovering 0\n")
+		m.kill(id)
+		m.claims++
+		name := fmt.Sprint("name", m.claims)
+		m.claim(ids[(i+1)%len(ids)], name, "Ann")
+		m.start(command, id)
+		m.want(name, "Ann", id)
+	}
 }
 
 func (m *manual) file(name string) []byte {
@@ -233,19 +249,34 @@ func TestEveryCommandOfTheManual(t *testing.T) {
 	m.start(usual, 2)
 	m.want("blue", "Mia", 2)
 	m.await(2, "/metrics", "\ntabraft_recovering 0\n")
-	m.kill(1)
+
+	// Section "Replace a machine". The second replacement has the first address again.
+	for _, command := range []string{m.next("-id 3 -join"), usual + " -join"} {
+		m.kill(3)
+		m.run("rm -r server-3")
+		m.start(command, 3)
+		m.want("blue", "Mia", 3)
+		m.await(3, "/metrics", "\ntabraft_recovering 0\n")
+		m.survivesEachStop(command, 1, 2, 3)
+	}
 
 	// Section "Add or remove a server".
-	m.start(m.next("-id 4 -join"), 4)
-	m.want("blue", "Mia", 4)
-	m.await(4, "/metrics", "\ntabraft_voters 4\n")
-	m.start(usual, 1)
+	m.kill(3)
 	m.want("blue", "Mia", 1)
+	if out := m.run(m.next("# removed")); out != "removed\n" {
+		t.Fatalf("the removal gives %q", out)
+	}
+	fourth := m.next("-id 4 -join")
+	m.start(fourth, 4)
+	m.want("blue", "Mia", 4)
+	m.await(4, "/metrics", "\ntabraft_recovering 0\n")
+	m.await(1, "/metrics", "\ntabraft_voters 3\n")
+	m.survivesEachStop(fourth, 1, 2, 4)
 
 	// Section "Metrics".
 	var served []string
 	fixture.Eventually(t, "the leader is found", func() bool {
-		return slices.ContainsFunc([]int{1, 2, 3, 4}, func(id int) bool {
+		return slices.ContainsFunc([]int{1, 2, 4}, func(id int) bool {
 			text := m.await(id, "/metrics", "")
 			served = metricName.FindAllString(text, -1)
 			return strings.Contains(text, "\ntabraft_leader 1\n")
@@ -262,7 +293,7 @@ func TestEveryCommandOfTheManual(t *testing.T) {
 	m.run(backup)
 	good := m.file("backup")
 	m.claim(1, "red", "Tom")
-	m.kill(2, 3, 4)
+	m.kill(2, 4)
 	if err := m.shell(backup).Run(); err == nil || !bytes.Equal(m.file("backup"), good) {
 		t.Fatalf("without a majority, the backup ends with %v, and the file has %d bytes", err, len(m.file("backup")))
 	}
@@ -282,12 +313,14 @@ func TestEveryCommandOfTheManual(t *testing.T) {
 	restore := m.next("-restore backup")
 	m.start(restore, 1, 2, 3)
 	m.want("red", "Tom", 1, 2, 3)
+	m.survivesEachStop(usual+" -join", 1, 2, 3)
 	m.kill(1, 2, 3)
 	m.run("rm -r server-*")
 	must.Succeed(t, os.WriteFile(filepath.Join(m.dir, "backup"), good, 0o600))
 	m.start(restore, 1, 2, 3)
 	m.want("blue", "Mia", 1, 2, 3)
 	m.want("red", "", 1)
+	m.survivesEachStop(usual+" -join", 1, 2, 3)
 	m.kill(1)
 	m.run("rm backup")
 	m.start(restore, 1)
