@@ -52,7 +52,7 @@ func TestStudentsShareAComputer(t *testing.T) {
 	teacher.clickText(".primary", "Send everyone to gap 2")
 	waitRows(t, teacher, "Ana Gap 2 1 of")
 	first.clickText("code-editor .code", "")
-	first.press(kb.End + kb.Enter + idea) // within a line of the gap, it would count as an answer
+	first.press(kb.End + idea)
 	waitTrue(t, first, "the comment", spreadTimeout, hasIdea)
 
 	// The row follows the tab that Ana looks at, and leaving in one tab ends the sending in all.

@@ -16,6 +16,8 @@ import type { SourceFile } from "../editor/source";
 const comment = /\/\/ GAP (\d+): (.+?)(?: ---|\. Then run (\w+)\.)/;
 /** Matches the first line of a function, with the type of its receiver and its name. */
 const signature = /^func (?:\((?:\w+ )?\*?(\w+)\) )?(\w+)/;
+/** Matches a literal, in which slashes mean nothing, or a comment up to the end of its line. */
+const literalOrComment = /("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`)|\/\/.*/g;
 const declaration = /^(func|type|var|const) /;
 
 export interface Gap {
@@ -28,11 +30,10 @@ export interface Gap {
   line: number;
   end: number;
   hasComment: boolean;
-  /**
-   * The code from the gap's comment to the end of the function or to the next gap. Lines of comments and white space
-   * are removed.
-   */
+  /** The code from the gap's comment to the end of the function or to the next gap, without comments or spaces. */
   text: string;
+  /** Like `text`, but with the comments that follow code in a line. Older versions stored this form. */
+  commentedText: string;
   within: GoFunction;
 }
 
@@ -68,6 +69,10 @@ function functionsIn({ name: file, text }: SourceFile): GoFunction[] {
 }
 
 function codeOf(lines: readonly string[]): string {
+  return commentedCodeOf(lines.map((line) => line.replace(literalOrComment, "$1")));
+}
+
+function commentedCodeOf(lines: readonly string[]): string {
   const code = lines.filter((line) => !line.trim().startsWith("//"));
   return code.join("").replace(/\s/g, "");
 }
@@ -77,7 +82,8 @@ function gapIn(within: GoFunction, { number, title, test }: Pick<Gap, "number" |
   const own = within.comments.get(number),
     at = own?.at ?? 0;
   const next = own && [...within.comments.values()].find((other) => other.at > at),
-    end = next?.at ?? within.lines.length;
+    end = next?.at ?? within.lines.length,
+    lines = within.lines.slice(at + 1, end);
   return {
     number,
     title: own?.title ?? title,
@@ -86,7 +92,8 @@ function gapIn(within: GoFunction, { number, title, test }: Pick<Gap, "number" |
     line: within.line + at,
     end: within.line + end - 1,
     hasComment: own !== undefined,
-    text: codeOf(within.lines.slice(at + 1, end)),
+    text: codeOf(lines),
+    commentedText: commentedCodeOf(lines),
     within,
   };
 }

@@ -4,6 +4,7 @@ import { test } from "node:test";
 
 import { findGaps, GapList } from "./gap-list";
 import { withGivenFunctions } from "./given-functions";
+import { Ticks } from "./ticks";
 
 const file = (vote: string, term: string, count: string) => [
   {
@@ -48,6 +49,21 @@ test("a gap counts as changed only if the code of its own function differs", () 
       [3, "election.go", 4, false],
     ],
   );
+});
+
+test("a comment after a line's code is no answer, but slashes in a literal are code", () => {
+  const isChanged = (vote: string) => {
+    const some = list(vote, "\treturn true", "\tif votes < 2 {");
+    return some.changed(some.find(1)!);
+  };
+  assert.equal(isChanged(`\tgrant := false // it's "later"`), false);
+  const textOf = (vote: string) => list(vote, "", "").find(1)!.text;
+  assert.equal(textOf(`\tf("//", '"', \`//\`, "\\"//") // why`), `f("//",'"',\`//\`,"\\"//")`);
+});
+
+test("a tick that an older version has stored with a comment stays", () => {
+  const gap = list("\tgrant := true // always", "", "").find(1)!;
+  assert.ok(new Ticks({ right: { 1: "grant:=true//always" } }).has(gap));
 });
 
 test("the gaps of each released version are found, with their tests", () => {

@@ -23,8 +23,9 @@ export class Ticks {
     return { right: this.#right, functions: this.#functions };
   }
 
-  has({ number, text, within }: Gap): boolean {
-    return this.#right[number] === text || this.#functions[number] === within.code;
+  has({ number, text, commentedText, within }: Gap): boolean {
+    const right = this.#right[number];
+    return right === text || right === commentedText || this.#functions[number] === within.code;
   }
 
   /** Ticks a gap. `starter` is that gap in the starter files, whose text says nothing about an answer above it. */
