@@ -18,3 +18,15 @@ export function fileNameFor(typed: string, folder: string, others: readonly Sour
   if (taken) throw new Error(`${taken.name} exists already`);
   return name;
 }
+
+const packageOf = ({ text }: SourceFile) => /^package (\w+)/m.exec(text)?.[1];
+
+/**
+ * Puts a file that was opened without its folder, such as the database's client.go, into the only folder of the
+ * student's that has its package.
+ */
+export function inFolderOfPackage(file: SourceFile, present: readonly SourceFile[]): SourceFile {
+  const peers = present.filter((other) => packageOf(other) === packageOf(file)),
+    [folder, another] = new Set(peers.map(({ name }) => folderOf(name)));
+  return folder && another === undefined && !folderOf(file.name) ? { ...file, name: folder + file.name } : file;
+}

@@ -5,6 +5,7 @@ import { count, formatList } from "../../ui/labels";
 import { serviceIn } from "../compile/packages";
 import type { SourceFile } from "../editor/source";
 import { foldersIn, sourcesIn, type NamedFile } from "./dropped";
+import { inFolderOfPackage } from "./file-names";
 import { maxFileSize, type InputFile } from "./reader";
 import { isWholeRaft } from "./whole-raft";
 import { gapsInNote } from "./work";
@@ -64,7 +65,8 @@ export class Importer {
   async #import(name: string, given: readonly InputFile[], alone = false): Promise<void> {
     const { files, gaps, runs } = this.workspace.model;
     try {
-      const { files: found, whole, notes } = await this.workspace.reader.read(given);
+      const { files: read, whole, notes } = await this.workspace.reader.read(given);
+      const found = whole || alone ? read : read.map((file) => inFolderOfPackage(file, files.list));
       const duplicates = isWholeRaft(found, files.withoutService);
       const add = async () => {
         const overwrites = found.some((file) => (files.read(file.name) ?? file.text) !== file.text);
