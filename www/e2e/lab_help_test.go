@@ -25,6 +25,17 @@ import (
 // features that a page lacks.
 const everySystemCall = "testdata/system.go.txt"
 
+const printsToBothStreams = `package raft
+
+import "fmt"
+
+func init() {
+	println("first")
+	fmt.Println("second")
+	println("third")
+}
+`
+
 // The lab page adds a missing import, returns errors for unavailable OS features, names the line of an infinite loop,
 // and displays a passing run.
 func TestLabPageHelpsWithCommonMistakes(t *testing.T) {
@@ -57,12 +68,16 @@ func TestLabPageHelpsWithCommonMistakes(t *testing.T) {
 		return name + ":" + (changed.slice(0, changed.indexOf(is)).split("\n").length + 1);
 	}`
 	tb.eval(fmt.Sprintf(`window.change = %s; lab.write("system.go", %q); change("grant := false", "grant := args.Term == rf.currentTerm && rf.votedFor == nobody"); change("rf.currentTerm = term\n", "rf.currentTerm, rf.votedFor, rf.role = term, nobody, Follower\n"); change("\tgo rf.ticker()\n", "\ttryEverything()\n\tgo rf.ticker()\n")`, change, system), nil)
+	tb.eval(fmt.Sprintf(`lab.write("order.go", %q); 0`, printsToBothStreams), nil)
 	tb.labEnter("First seed", 77)
 	r := tb.runLabTest("InitialElection2A")
 	output := tb.printedOutput("InitialElection2A", "lines")
 	if r.State != "passed" || strings.Count(output, "tried everything, 0 panics") != 3 ||
 		r.Again != "Run again with seed 77" {
 		t.Errorf("%q: it %s: %s\n%s", r.Again, r.State, r.Line, output)
+	}
+	if !strings.Contains(output, "first\nsecond\nthird\n") {
+		t.Errorf("the output is out of order:\n%s", output)
 	}
 	tb.labPress("#test-InitialElection2A", "What happened?")
 	waitText(t, tb, "#test-InitialElection2A .trace", "requests votes for term 1", labRunTimeout)

@@ -242,7 +242,7 @@ export class Program {
       report: "",
       digest: "",
       loops: end.loops,
-      output: join(end.output, end.errors),
+      output: end.output,
       took: (performance.now() - begun) / 1000,
       ...(declaration && { declaration }),
     };
@@ -447,7 +447,7 @@ export class Program {
               break;
             case "output":
               [end.output, end.errors] = [printed(news.output), printed(news.errors)];
-              room?.printed(join(end.output, end.errors));
+              room?.printed(end.output);
               break;
             case "exit":
               [end.code, end.output, end.errors] = [Number(news.code), printed(news.output), printed(news.errors)];
@@ -529,15 +529,16 @@ interface Exit {
   stopped: string;
   loops: boolean;
   code: number;
+  /** Both streams, in the order of their writes. `errors` has only standard error. */
   output: ProgramOutput;
   errors: ProgramOutput;
-  /** Both streams in the order of their writes, if the program has kept them with the limit of an opened run. */
+  /** The output with the limit of an opened run, if the program has kept that. */
   long?: ProgramOutput;
 }
 
 /** Returns an Outcome's fields for the output of an opened run. A terminated Worker sends only its end. */
-function longOutputOf({ long, output, errors }: Exit): Partial<Outcome> {
-  return { output: long ?? join(output, errors), hasLongOutput: true };
+function longOutputOf({ long, output }: Exit): Partial<Outcome> {
+  return { output: long ?? output, hasLongOutput: true };
 }
 
 const nothing: ProgramOutput = { text: "", dropped: 0 };
@@ -558,10 +559,6 @@ function read<T>(end: Exit, what: string): T | undefined {
 
 function lastWords({ errors, code }: Exit): string {
   return errors.text.trim() || `it exited with status ${code} and no output`;
-}
-
-function join(a: ProgramOutput, b: ProgramOutput): ProgramOutput {
-  return { text: a.text + b.text, dropped: a.dropped + b.dropped };
 }
 
 /** Reports whether a Raft has certainly broken a rule. */

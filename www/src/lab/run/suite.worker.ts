@@ -55,7 +55,8 @@ async function run(job: Job, port: MessagePort | undefined): Promise<void> {
   };
   const write = (fd: number, data: Uint8Array) => {
     const text = decoders[fd === 2 ? 1 : 0].decode(data, { stream: true });
-    (fd === 2 ? errors : output).add(text);
+    output.add(text);
+    if (fd === 2) errors.add(text);
     long?.add(text);
     unsent = true;
     flush();
