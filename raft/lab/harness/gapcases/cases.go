@@ -146,7 +146,8 @@ func (t Table) answers(p *program, beforeCase func([]Answer)) []Answer {
 			return nil
 		}
 		if r.given.snapshotIndex > 0 && strings.Contains(a.Why, "index out of range") {
-			a.Why += " After a snapshot the log starts at a later index: use termAt, and check the bounds first."
+			a.Why += " After a snapshot the log starts at a later index. Read terms with termAt, and only from " +
+				"snapshotIndex to the last index."
 		}
 		all = append(all, a)
 	}

@@ -82,7 +82,7 @@ var ErrorHints = []ErrorHint{
 	{`^syntax error: unexpected (?:EOF|end of file)`, "The file ends too early: a } is missing, perhaps far above."},
 	{`^syntax error: non-declaration statement outside function body`,
 		"This statement is outside any function. Is there an extra } above?"},
-	{`^syntax error: cannot use .+ as value`, "To compare, write ==, not =."},
+	{`^syntax error: (?:cannot use .+ as value|unexpected =[ ,])`, "To compare, write ==, not =."},
 	{`^syntax error`,
 		"Go cannot parse this line. Look for a bracket, a comma or a brace that is missing here or just before."},
 }

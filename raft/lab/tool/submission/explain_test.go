@@ -31,6 +31,10 @@ func TestExplain(t *testing.T) {
 			"identifier": "a typographic quote",
 		"# myraft": "",
 
+		"./raft.go:9:22: syntax error: unexpected = at end of statement": "write ==",
+		"./raft.go:9:22: syntax error: unexpected =, expected )":         "write ==",
+		"./raft.go:9:22: syntax error: unexpected ==, expected name":     "cannot parse this line",
+
 		"./raft.go:3:6: invalid character U+200B in identifier":        "invisible character",
 		"./raft.go:3:6: invalid BOM in the middle of the file":         "invisible character",
 		"./raft.go:3:6: invalid character U+2014 '—' in identifier":    "a dash from a word",
