@@ -67,14 +67,30 @@ const whenAborted = (signal: AbortSignal): Promise<void> =>
  * passes to the next page. Returns a function that resigns. A page also resigns when it leaves its room.
  */
 export function lead(server: Server, name: string, fn: (held: Held) => unknown): () => void {
-  const end = new AbortController();
+  const end = new AbortController(),
+    running = leadsUntil(server.left);
   const resign = () => {
-    server.left.removeEventListener("abort", resign);
+    running.delete(resign);
     end.abort();
   };
-  server.left.addEventListener("abort", resign);
+  running.add(resign);
   if (!server.left.aborted) void campaign(server, name, fn, end.signal);
   return resign;
+}
+
+const leads = new WeakMap<AbortSignal, Set<() => void>>();
+
+/**
+ * Returns the set of functions that resign when a page leaves. They share one listener, because Node warns of a leak
+ * if a signal has more than ten.
+ */
+function leadsUntil(left: AbortSignal): Set<() => void> {
+  const known = leads.get(left);
+  if (known) return known;
+  const running = new Set<() => void>();
+  leads.set(left, running);
+  left.addEventListener("abort", () => running.forEach((resign) => resign()));
+  return running;
 }
 
 async function campaign(server: Server, name: string, fn: (held: Held) => unknown, end: AbortSignal): Promise<void> {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { getEventListeners } from "node:events";
 import { test } from "node:test";
 import type { Held } from "./api";
 import { lead, lock } from "./lock";
@@ -228,6 +229,14 @@ test("lead() does not log the abort that its resignation causes", async (t) => {
   resign();
   await nextTask();
   assert.equal(logged.mock.callCount(), 0);
+});
+
+test("many calls of lead() share one listener, so that Node warns of no leak", () => {
+  const left = new AbortController(),
+    server = new Cluster().server(left.signal);
+  for (let i = 0; i < 20; i++) lead(server, `job ${i}`, () => {});
+  assert.equal(getEventListeners(left.signal, "abort").length, 1);
+  left.abort();
 });
 
 test("no function starts after its page has resigned or left, at any step of the acquisition", async () => {
