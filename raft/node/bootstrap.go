@@ -77,7 +77,8 @@ func (n *Node) findCluster(now time.Duration) {
 	})
 	switch {
 	case cluster != 0:
-		r.bootstrap, r.history = nil, recovery.History{Joining: true}
+		// The storage may be empty because this server was removed before it got an entry.
+		r.bootstrap, r.history = nil, recovery.History{Joining: true, DismissedIn: r.history.DismissedIn}
 		r.noteLoss(n.core, now, recovery.EmptyStorage)
 		r.save()
 		n.enterCluster(cluster)

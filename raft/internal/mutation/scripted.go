@@ -238,6 +238,10 @@ var scriptedMutants = []script{
 	{"server/internal/servertest.TestRestoreWarnsIfItJoinsARestoredCluster", []patch{
 		{"a restore is ignored silently", serverStart, "storedHistory(log).Joining", "false"},
 	}},
+	{"server/internal/servertest.TestServerThatIsRemovedBeforeItHearsALeaderStaysOut", []patch{
+		{"an empty server forgets its removal", "node/bootstrap.go", ", DismissedIn: r.history.DismissedIn", ""},
+		{"a removed server is admitted again", "node/join.go", " || n.membership.dismissed[f.From]", ""},
+	}},
 	{"server/internal/servertest.TestEmptiedLogStartsNoEmptyCluster", []patch{
 		{"a snapshot is no sign of a lost log", "node/wal/length.go", "d.hasOnlySnapshot(d.identity.path)", "false"},
 		{"a server bootstraps after a loss", "node/bootstrap.go", " && r.stored.Lost == \"\"", ""},

@@ -105,6 +105,10 @@ func main() {
 	})
 	http.HandleFunc("GET /backup", s.ServeBackup)
 	http.HandleFunc("GET /metrics", s.ServeMetrics)
-	go func() { <-s.Done(); log.Fatal(s.Err()) }()
+	go func() {
+		<-s.Done()
+		s.Stop() // finishes the last write, which may record that this server was removed
+		log.Fatal(s.Err())
+	}()
 	log.Fatal(http.ListenAndServe(*clients, nil))
 }

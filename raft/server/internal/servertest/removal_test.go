@@ -178,13 +178,39 @@ func TestServerThatIsRemovedWhileItCatchesUpStaysOut(t *testing.T) {
 					if err := c.checkRemoval(c.leader(), slow, handOver); err != nil {
 						c.fail("Remove has returned %v", err)
 					}
-					c.note("a supervisor restarts %d", slow.id)
-					c.others = append(c.others, slow)
-					c.start(slow)
-					c.mustStayRemoved(slow)
-					c.settle()
+					c.restartRemoved(slow)
 				})
 			})
 		}
 	}
+}
+
+// Nothing from the leader that admits and removes the server arrives, so the next leader has to tell it. In about 19 of
+// 20 rounds, it has not learned a term by then, and its directory still counts as empty.
+func TestServerThatIsRemovedBeforeItHearsALeaderStaysOut(t *testing.T) {
+	script(t, 3, func(c *cluster) {
+		for range 5 {
+			leader, s := c.leader(), c.add(true)
+			c.start(s)
+			for s.Status().Cluster == 0 || !s.says(fmt.Sprint("connected [server ", uint64(leader.id))) {
+				time.Sleep(c.latency / 10)
+			}
+			c.network.block(leader.address, s.address)
+			c.until(progressLimit, func() bool { return c.isMember(s) })
+			s.leaving = true
+			if err := c.checkRemoval(leader, s, true); err != nil {
+				c.fail("Remove has returned %v", err)
+			}
+			c.restartRemoved(s)
+		}
+	})
+}
+
+// restartRemoved starts a removed server with its usual command, as a supervisor does.
+func (c *cluster) restartRemoved(s *host) {
+	c.note("a supervisor restarts %d", s.id)
+	c.others = append(c.others, s)
+	c.start(s)
+	c.mustStayRemoved(s)
+	c.settle()
 }
