@@ -69,6 +69,21 @@ func benchLab(t *testing.T) {
 	}
 }
 
+// measureGap measures the time from an edit of the first gap to the result of its cases. Each answer panics with its
+// own message, so that its result can be told from the previous one.
+func measureGap(t *testing.T, record func(figure, float64)) {
+	tb := startBrowser(t, browserOptions{}).openLab(startServer(t).url)
+	var times []float64
+	for i := range benchChanges {
+		begun, message := time.Now(), fmt.Sprint("edit ", i)
+		tb.replaceInFiles(`/grant := .*/`, fmt.Sprintf("grant := func() bool { panic(%q) }()", message))
+		tb.labPress(".controls", "Check gap 1")
+		waitText(t, tb, ".rows", message, labBuildTimeout)
+		times = append(times, time.Since(begun).Seconds())
+	}
+	record(figure{name: "an edit to a gap's result", unit: "s"}, median(times[1:])) // the first loads the compiler
+}
+
 func checksRaces(tb *tab) (does bool) {
 	tb.eval(fmt.Sprintf("document.querySelector(%q) !== null", raceNote), &does)
 	return does

@@ -30,6 +30,7 @@ func TestBench(t *testing.T) {
 	t.Run("growth", func(t *testing.T) { fmt.Printf("\n%s\n", inNode(t, nodeTests+"growth.js")) })
 	t.Run("lesson", func(t *testing.T) { compareBuilds(t, measureLesson).print() })
 	t.Run("lab", benchLab)
+	t.Run("gap", func(t *testing.T) { compareBuilds(t, measureGap).print() })
 }
 
 // TestTabsAreNoSlowerThanBase fails if a figure is worse than that of a base commit by more than its spread.
