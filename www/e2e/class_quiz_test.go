@@ -176,7 +176,7 @@ func TestReleasedStudentPageLowersNoMark(t *testing.T) {
 	first.front()
 	waitText(t, first, ".sum", "1 of 8", spreadTimeout)
 	first.eval(`classroom.rename("Anna")`, nil) // the message with this name also has the emptier paper
-	waitMarks(t, teacher, "Anna 8 of 8")
+	waitMarks(t, teacher, "Anna 8 of 8 another paper has 1 of 8")
 }
 
 func TestSlipsOfTheFingerCostNoAnswers(t *testing.T) {

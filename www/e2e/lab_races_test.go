@@ -31,11 +31,11 @@ func (p *pageAPI) writeRaft(name, old, replacement string) {
 	for _, name := range sortedKeys(files) {
 		fmt.Fprintf(&archive, "-- %s --\n%s", name, files[name])
 	}
-	p.eval(fmt.Sprintf(`if (%s) {
+	p.eval(fmt.Sprintf(`void (%s && (() => {
 		const dataTransfer = new DataTransfer();
 		dataTransfer.items.add(new File([%q], "myraft.txtar"));
 		document.dispatchEvent(new DragEvent("drop", { dataTransfer }));
-	}`, hasGaps, archive.String()), nil)
+	})())`, hasGaps, archive.String()), nil)
 	waitTrue(p.t, p.tab, "a Raft without gaps", loadTimeout, "!("+hasGaps+")")
 	for name, text := range files {
 		p.eval(fmt.Sprintf("lab.write(%q, %q)", name, text), nil)

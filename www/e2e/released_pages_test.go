@@ -3,6 +3,7 @@ package e2e
 import (
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -104,7 +105,13 @@ func TestReleasedListRunsOnTodaysPackage(t *testing.T) {
 	var deployed atomic.Int32
 	page := app.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "no-store")
-		builds[deployed.Load()].ServeHTTP(w, r)
+		// The deployment keeps the old assets, because that release loads its program again when it reopens a list.
+		build, probe := builds[deployed.Load()], httptest.NewRecorder()
+		build.ServeHTTP(probe, r)
+		if probe.Code == http.StatusNotFound {
+			build = builds[0]
+		}
+		build.ServeHTTP(w, r)
 	}))
 
 	m := newMeeting(t, page, inReact)

@@ -54,6 +54,7 @@ func TestScreenshot(t *testing.T) {
 			for (let seed = 1; seed < 50 && (await lab.failures()).length === 0; seed++) await lab.run("ReElection2A", seed)
 		})()`, nil))
 		waitText(t, tb, ".chain", "Start here", labBuildTimeout)
+		waitTrue(t, tb, "the import's notice to pass", loadTimeout, `!document.body.innerText.includes("This is myraft")`)
 		tb.savePictures("failure", "lab")
 	})
 	t.Run("class", func(t *testing.T) {
