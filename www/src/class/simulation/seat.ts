@@ -37,6 +37,8 @@ export class Person {
   movedAt = now;
   /** The move before that. The board still counts from it while the tests run, or a page loads. */
   movedBefore = now;
+  /** What was done after the first test of the latest run. The tests of gaps that were never opened run after it. */
+  midway = { done: new Set<string>(), until: 0 };
 
   constructor(readonly name: string) {}
 
@@ -224,6 +226,8 @@ export class Seat {
     const isBegun = (gap: number) => gap === current || answers[gap - 1] !== "open";
     const tested = gapNumbers.filter((gap) => partOfGap(gap) === partOfGap(current) && isBegun(gap));
     for (const gap of gapNumbers) this.#finish(`gap ${gap}`, answers[gap - 1] === "right");
+    this.#finish(`test ${current}`, passes(current));
+    this.#person.midway = { done: new Set(this.#person.done), until: now + 5 * second };
     for (const gap of tested) this.#finish(`test ${gap}`, passes(gap));
     if (!tested.every(passes)) work.failedWith = answers.join();
     work.failures = [answers.includes("wrong") ? "wrong case" : tested.every(passes) ? "none" : "failed test"];
@@ -237,7 +241,9 @@ export class Seat {
   }
 
   expected(person: Person): Expected {
-    const finished = (kind: string, all: number[]) => [all.filter((one) => person.done.has(`${kind} ${one}`)).join()];
+    const states = now < person.midway.until ? [person.done, person.midway.done] : [person.done];
+    const finished = (kind: string, all: number[]) =>
+      states.map((done) => all.filter((one) => done.has(`${kind} ${one}`)).join());
     const done = {
       lessons: finished("lesson", lessonNumbers),
       gaps: finished("gap", gapNumbers),

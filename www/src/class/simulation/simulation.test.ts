@@ -115,6 +115,16 @@ test("the board may count five minutes early by the delay of a message", async (
   assert.deepEqual(await play(script, 20 * minute), []);
 });
 
+test("the test of a gap that was solved without being opened may reach the board a moment later", async () => {
+  const script: Script = [
+    { at: minute, seat: 1, action: "joins" },
+    { at: 2 * minute, command: "gap 1" },
+    { at: 3 * minute, seat: 1, action: "moves on" },
+    { at: 4 * minute, seat: 1, action: "solves the gaps so far, and runs" },
+  ];
+  assert.deepEqual(await play(script, 6 * minute), []);
+});
+
 test("students who have done nothing for an hour stay here, and stuck, when the teacher reloads", async () => {
   const script: Script = [
     { at: minute, seat: 1, action: "joins" },
