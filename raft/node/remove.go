@@ -71,8 +71,8 @@ func (r *removals) refuse(id raft.ID, t Transport, h wire.Header) {
 // Remove removes a server from the cluster, and waits until this is committed. Any member can call it, for any member,
 // itself and the leader included. The removed server stops with ErrRemoved.
 //
-// It fails with ErrWouldLoseQuorum, and changes nothing, unless a majority of the remaining voters answers the leader and
-// has caught up. It fails with ErrNotMember or ErrLastVoter only after a linearizable read, which can fail with
+// It fails with ErrWouldLoseQuorum, and changes nothing, unless a majority of the remaining voters answers the leader
+// and has caught up. It fails with ErrNotMember or ErrLastVoter only after a linearizable read, which can fail with
 // ErrNoLeader. Otherwise, without a leader it waits until ctx ends, and the server may then still be removed. It does
 // nothing if ctx has ended before the call.
 func (n *Node) Remove(ctx context.Context, id raft.ID) error {
