@@ -71,11 +71,19 @@ func (c *cluster) slowJoin() *host {
 	return c.startSlowly(c.add(true))
 }
 
-// startSlowly starts a server behind a slow link, and waits until it is a member.
+// startSlowly starts a server behind a slow link, and waits until it is a member of a committed configuration. Before
+// that, Remove may rightly say that there is no such server.
 func (c *cluster) startSlowly(s *host) *host {
 	c.throttle(s)
 	c.start(s)
-	if !c.until(progressLimit, func() bool { return c.isMember(s) && s.incarnation != nil && s.Status().Leader != 0 }) {
+	isCatchingUp := func() bool {
+		if !c.isMember(s) || s.incarnation == nil {
+			return false
+		}
+		lead := c.leader().Status()
+		return lead.ConfigurationIndex <= lead.CommitIndex && s.Status().Leader != 0
+	}
+	if !c.until(progressLimit, isCatchingUp) {
 		c.fail("endless wait: server %d does not begin to catch up", s.id)
 	}
 	return s
