@@ -81,14 +81,23 @@ func (n *Node) reviewMembers(now time.Duration, v raft.View) bool {
 	}
 	m.policy.Reset()
 	m.due, m.requesters = nil, nil
-	to, expelled, next := m.joiner.NextTarget(now, n.cfg.ID, v, *n.core.Configuration(), n.peers)
+	to, byLog, next := m.joiner.NextTarget(now, n.cfg.ID, v, *n.core.Configuration(), n.peers)
 	m.next = next
 	if to != raft.None {
 		n.noteAsked(to)
-		expelled = expelled && !n.recovery.history.Joining || n.isEmptyInitialVoter() || n.isDismissedJoiner()
-		n.cfg.Transport.Send(to, wire.AppendJoin(nil, n.header(), wire.Join{Expelled: expelled}))
+		n.cfg.Transport.Send(to, wire.AppendJoin(nil, n.header(), wire.Join{Expelled: n.isExpelled(byLog)}))
 	}
 	return false
+}
+
+// isExpelled reports whether a Join must say that this server is no newcomer, so that a leader which does not list it
+// refuses it. byLog tells whether this server's log shows that it has been a member.
+func (n *Node) isExpelled(byLog bool) bool {
+	if n.isEmptyInitialVoter() || n.isDismissedJoiner() {
+		return true
+	}
+	// The log of a joining server may show the membership of an earlier server with the same id.
+	return byLog && !n.recovery.history.Joining
 }
 
 // changeMembers carries out the policy's decision, and reports whether a membership change has started.

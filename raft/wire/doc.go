@@ -65,8 +65,8 @@
 //	                request uv, code 1, index uv, term uv, leader uv,
 //	                result bytes
 //
-//	4 Join          expelled 1: 1 if the sender was a member and was removed,
-//	                as its log says, else 0
+//	4 Join          expelled 1: 1 if the sender has been a member, so that it
+//	                must not be admitted as a newcomer, else 0
 //
 //	5 JoinReply     code 1, leader uv
 //

@@ -125,8 +125,8 @@ func AppendProposeReply(dst []byte, h Header, replies []ProposalReply) []byte {
 
 // Join is a server's request to become a member of the cluster.
 type Join struct {
-	// Expelled is set if the sender's log says that the sender was removed from the cluster. The sender asks the leader
-	// to confirm the removal.
+	// Expelled is set if the sender has been a member. If the leader does not list the sender, it confirms the removal
+	// instead of admitting a newcomer.
 	Expelled bool
 }
 
