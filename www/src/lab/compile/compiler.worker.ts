@@ -12,7 +12,7 @@ import {
   serviceIn,
   student,
 } from "./packages";
-import type { Problem, SourceFile } from "../editor/source";
+import { packageName, type Problem, type SourceFile } from "../editor/source";
 import { Tool } from "./tool";
 import { loadProgram } from "../../client/program";
 import type { Lab } from "../protocol";
@@ -209,7 +209,7 @@ async function instrument({ sources }: Package): Promise<void> {
 
 /** Type-checks a package without generating code. */
 async function checkTypes({ path, sources }: Package): Promise<Problem[]> {
-  const name = /^\s*package\s+(\w+)/m.exec(sources[0]?.text ?? "")?.[1] ?? "raft";
+  const name = packageName(sources) ?? "raft";
   files.put(`${folder}/${stopFile}`, `package ${name}\n\nconst _ int = ""\n`);
   const output = await compile("types.a", path, [...sources.map((source) => source.name), stopFile]);
   return readProblems(output, lab.meanings).filter((problem) => problem.file !== stopFile);

@@ -1,7 +1,7 @@
 // Groups the student's files into packages: the Raft, a service built on it, and the packages that those import.
 
 import { ownValue } from "../../ui/own";
-import type { SourceFile } from "../editor/source";
+import { packageName, type SourceFile } from "../editor/source";
 
 /** The import path of the student's Raft. The package of kvraft/server.go is myraft/kvraft. */
 export const student = "myraft";
@@ -41,7 +41,7 @@ export function registrationSource(
     const declared = new RegExp(`^func ${receiver ? `\\(\\w+ \\*${receiver}\\) ` : ""}${name}\\(`, "m");
     return sources.some(({ text }) => declared.test(text)) ? [`\ttabraftRows.Offer("${name}", ${called})\n`] : [];
   });
-  const name = /^package\s+(\w+)/m.exec(sources[0]?.text ?? "")?.[1];
+  const name = packageName(sources);
   if (lines.length === 0 || !name) return undefined;
   const header = `package ${name}\n\nimport tabraftRows "tabraft/raft/lab/harness/gapcases"`;
   return `${header}\n\nfunc init() {\n${lines.join("")}}\n`;

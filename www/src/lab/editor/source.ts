@@ -5,6 +5,20 @@ export interface SourceFile {
   text: string;
 }
 
+/** Returns the folder of a file with its final slash, or "". */
+export function folderOf(name: string): string {
+  return name.slice(0, name.lastIndexOf("/") + 1);
+}
+
+/** Returns the name in the first package clause of the files, or undefined if none has one. */
+export function packageName(files: readonly SourceFile[]): string | undefined {
+  for (const { text } of files) {
+    const name = /^\s*package\s+(\w+)/m.exec(text)?.[1];
+    if (name) return name;
+  }
+  return undefined;
+}
+
 /** A compile error. `file` is "" if the error is not in one of the student's files. */
 export interface Problem {
   file: string;

@@ -11,7 +11,7 @@
 
 import type { Code } from "../../pictures/recording";
 import type { BrokenRule } from "../run/runs";
-import type { SourceFile } from "../editor/source";
+import { folderOf, type SourceFile } from "../editor/source";
 
 const comment = /\/\/ GAP (\d+): (.+?)(?: ---|\. Then run (\w+)\.)/;
 /** Matches the first line of a function, with the type of its receiver and its name. */
@@ -106,12 +106,10 @@ export function findGaps(files: readonly SourceFile[], testOf?: (gap: number) =>
   return gaps.sort((a, b) => a.number - b.number);
 }
 
-const packageOf = ({ file }: { file: string }) => file.slice(0, file.lastIndexOf("/") + 1);
-
 /** Returns a starter's gap among the student's functions, or undefined if its comment and function are gone. */
 function locate(given: Gap, functions: readonly GoFunction[]): Gap | undefined {
   const isMarked = ({ comments }: GoFunction) => comments.has(given.number),
-    named = functions.filter((one) => one.name === given.within.name && packageOf(one) === packageOf(given));
+    named = functions.filter((one) => one.name === given.within.name && folderOf(one.file) === folderOf(given.file));
   const within = named.find(isMarked) ?? functions.find(isMarked) ?? named[0];
   return within && gapIn(within, given);
 }
@@ -138,8 +136,8 @@ export class GapList {
     const functions = files.flatMap(functionsIn),
       gaps: Gap[] = [],
       unmarked: number[] = [];
-    for (const folder of new Set(given.map(packageOf))) {
-      const ofStarter = given.filter((gap) => packageOf(gap) === folder),
+    for (const folder of new Set(given.map(({ file }) => folderOf(file)))) {
+      const ofStarter = given.filter((gap) => folderOf(gap.file) === folder),
         found = ofStarter.flatMap((gap) => locate(gap, functions) ?? []);
       if (!found.some(({ hasComment }) => hasComment)) {
         // Code that the student has pasted over the gaps has a few of their functions too, such as RequestVote.

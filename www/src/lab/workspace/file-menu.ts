@@ -2,9 +2,10 @@
 
 import { button, h } from "../../ui/dom";
 import { askForName, showDialog } from "../dialogs";
+import { folderOf, packageName } from "../editor/source";
 import { partOf } from "../gaps/services";
 import { menu, type MenuGroup } from "../menu";
-import { fileNameFor, folderOf } from "./file-names";
+import { fileNameFor } from "./file-names";
 import type { Importer } from "./importer";
 import { fileName, showsFolder, type Workspace } from "./workspace";
 
@@ -49,8 +50,8 @@ async function newFile({ model: { files }, editor }: Workspace): Promise<void> {
   await askForName("New file", "Create", "", (typed) => {
     const name = fileNameFor(typed, folderOf(files.open), files.list);
     const siblings = files.list.filter((file) => folderOf(file.name) === folderOf(name));
-    const clause = /^package \w+/m.exec(siblings.map(({ text }) => text).join("\n"))?.[0];
-    files.write(name, `${clause ?? `package ${/(\w+)\/$/.exec(folderOf(name))?.[1] ?? "raft"}`}\n\n`);
+    const namedAfterFolder = /(\w+)\/$/.exec(folderOf(name))?.[1] ?? "raft";
+    files.write(name, `package ${packageName(siblings) ?? namedAfterFolder}\n\n`);
     files.reveal({ file: name, line: 3 });
   });
   editor.focus();

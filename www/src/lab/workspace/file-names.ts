@@ -1,11 +1,6 @@
 // The names that students may give to their files.
 
-import type { SourceFile } from "../editor/source";
-
-/** Returns the folder of a file with its final slash, or "". */
-export function folderOf(name: string): string {
-  return name.slice(0, name.lastIndexOf("/") + 1);
-}
+import { folderOf, packageName, type SourceFile } from "../editor/source";
 
 /** Returns the full name for what the student has typed, or throws the reason why it cannot be used. */
 export function fileNameFor(typed: string, folder: string, others: readonly SourceFile[]): string {
@@ -19,14 +14,14 @@ export function fileNameFor(typed: string, folder: string, others: readonly Sour
   return name;
 }
 
-const packageOf = ({ text }: SourceFile) => /^package (\w+)/m.exec(text)?.[1];
-
 /**
  * Puts a file that was opened without its folder, such as the database's client.go, into the only folder of the
  * student's that has its package.
  */
 export function inFolderOfPackage(file: SourceFile, present: readonly SourceFile[]): SourceFile {
-  const peers = present.filter((other) => packageOf(other) === packageOf(file)),
-    [folder, another] = new Set(peers.map(({ name }) => folderOf(name)));
-  return folder && another === undefined && !folderOf(file.name) ? { ...file, name: folder + file.name } : file;
+  if (folderOf(file.name)) return file;
+  const peers = present.filter((other) => packageName([other]) === packageName([file]));
+  const folders = [...new Set(peers.map(({ name }) => folderOf(name)))];
+  if (folders.length !== 1) return file;
+  return { ...file, name: folders[0]! + file.name };
 }
