@@ -77,6 +77,19 @@ func TestLabHandlesCommonEditingHabits(t *testing.T) {
 	importBesideOldService(t, tb, course)
 }
 
+// A browser does not tell the folder of a single file.
+func TestFileThatIsOpenedAloneGoesToTheFolderOfItsPackage(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startBrowser(t, browserOptions{}).openLab(startServer(t).url)
+	tb.fileMenu("the course's empty skeleton")
+	tb.waitFiles("raft.go util.go persister.go")
+	tb.writeFiles("kvraft/", map[string]string{"server.go": "package kvraft\n"})
+
+	tb.dropFile("client.go", []byte("package kvraft\n"))
+	tb.waitFiles("raft.go util.go persister.go kvraft/server.go kvraft/client.go")
+}
+
 // importBesideOldService imports a checkout while the student has a service that does not fit the new Raft. The page
 // shows the Raft beside part A and compiles it, and the old service keeps the package that it imports.
 func importBesideOldService(t *testing.T, tb *tab, raft string) {
