@@ -97,6 +97,15 @@ func TestRefusalsEndWithTheBacklogOfSlowerCommands(t *testing.T) {
 	})
 }
 
+// Just after a burst that fits, a server pauses for longer than the burst's deadline.
+func TestPauseAfterABurstDelaysOnlyItsOwnServer(t *testing.T) {
+	tier.Once(t)
+	const seed = 7381820254
+	withWorkers(t, func(t *testing.T, c *workerCluster) {
+		checkLoad(t, drawScenario(seed), runLoad(c, drawScenario(seed), seed))
+	})
+}
+
 // With uneven costs, the work in a queue of a given length varies so much that some commands must be late.
 func TestOverloadWithRareCostlyCommands(t *testing.T) {
 	tier.Once(t)
@@ -159,6 +168,7 @@ func (m drawnDatabase) ApplyBatch(commands []Command, _ []byte) ([][]byte, error
 // attempt is a command of a scenario.
 type attempt struct {
 	at      time.Duration // since the scenario's start
+	server  int           // as in loadPhase.servers
 	refused bool
 	late    bool
 	// isBehind is set for a light load if this command and the committed ones take three quarters of the deadline.
@@ -192,7 +202,8 @@ func runLoad(c *workerCluster, s loadScenario, seed uint64) (attempts [][]*attem
 		var own []*attempt
 		end := time.Now().Add(p.duration)
 		for p.kind != noLoad && time.Now().Before(end) {
-			a, n := &attempt{at: time.Since(start)}, c.servers[raft.ID(1+p.servers[len(own)%len(p.servers)])].Node
+			a := &attempt{at: time.Since(start), server: p.servers[len(own)%len(p.servers)]}
+			n := c.servers[raft.ID(1+a.server)].Node
 			own = append(own, a)
 			if p.kind == lightLoad {
 				st := n.Status()
@@ -272,7 +283,7 @@ func checkLoad(t *testing.T, s loadScenario, attempts [][]*attempt) *loadResults
 			}
 			results.add(lightLoadResults(known, recoveries))
 		case p.kind == burstLoad && s.burstFits(i):
-			results.add(burstResults(attempts[i]))
+			results.add(s.burstResults(attempts[i], p.deadline))
 		default:
 			continue
 		}
@@ -368,10 +379,26 @@ func overloadResults(p loadPhase, known []*attempt) *loadResults {
 	return r
 }
 
-// burstResults judges a burst that fits. The commands that were accepted must succeed, like a light load.
-func burstResults(all []*attempt) *loadResults {
+// pausesIn reports whether a server's state machine begins a pause in a period.
+func (s loadScenario) pausesIn(server int, in period) bool {
+	var start time.Duration
+	for _, p := range s.phases {
+		if p.pause > 0 && p.servers[0] == server && in.has(start+p.pauseAt) {
+			return true
+		}
+		start += p.duration
+	}
+	return false
+}
+
+// burstResults judges a burst that fits. The commands that were accepted must succeed, like a light load, unless their
+// server pauses while they wait, which it could not know when it accepted them.
+func (s loadScenario) burstResults(all []*attempt, deadline time.Duration) *loadResults {
 	accepted := slices.DeleteFunc(slices.Clone(all), func(a *attempt) bool { return a.refused })
-	r := lightLoadResults(accepted, nil)
+	undisturbed := slices.DeleteFunc(slices.Clone(accepted), func(a *attempt) bool {
+		return s.pausesIn(a.server, period{a.at, a.at + deadline})
+	})
+	r := lightLoadResults(undisturbed, nil)
 	r.bursts = 1
 	if len(accepted) < len(all) {
 		r.refusedBursts = 1
