@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"runtime"
@@ -77,8 +78,9 @@ func (n *Node) findCluster(now time.Duration) {
 	})
 	switch {
 	case cluster != 0:
-		// The storage may be empty because this server was removed before it got an entry.
-		r.bootstrap, r.history = nil, recovery.History{Joining: true, DismissedIn: r.history.DismissedIn}
+		// A directory keeps its JoinID, because it may have been removed before it got an entry.
+		joinID := cmp.Or(r.history.JoinID, recovery.NewJoinID())
+		r.bootstrap, r.history = nil, recovery.History{Joining: true, JoinID: joinID}
 		r.noteLoss(n.core, now, recovery.EmptyStorage)
 		r.save()
 		n.enterCluster(cluster)

@@ -180,7 +180,7 @@ func (n *Node) handleJoin(f wire.Frame) {
 	case v.Role != raft.Leader:
 		reply.Code = wire.CodeNotLeader
 	case conf.IsMember(f.From):
-	case f.Join.Expelled || n.membership.dismissed[f.From]:
+	case f.Join.Expelled || n.wasDismissed(f.From):
 		if n.notifyRemoved(f.From) {
 			return // the reply is sent after a linearizable read
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/internal/recovery"
 	"tabraft/raft/node/internal/membership"
 	"tabraft/raft/wire"
 )
@@ -18,7 +19,8 @@ import (
 // that server, ahead of the configuration. Older versions ignore that frame.
 //
 // A server that is still catching up keeps asking to join until that frame reaches it, which can take long on a slow
-// link. So the other members get the frame too, and none of them admits the server again over the same connection.
+// link. So the other members get the frame too, and none of them admits the server again over the same connection. Go
+// servers also recognize its directory on a later connection: see recovery/joiners.go.
 
 var (
 	// ErrNotMember: the server to remove is not in the cluster.
@@ -166,18 +168,29 @@ func (n *Node) dismiss(id raft.ID, conf raft.Configuration) {
 	}
 }
 
-// noteDismissal records that the leader is removing a member on request. If that is this server, it stores the fact.
+// noteDismissal records that the leader is removing a member on request.
 func (n *Node) noteDismissal(id raft.ID) {
-	switch m := &n.membership; {
-	case id == n.cfg.ID:
-		n.recovery.history.DismissedIn = max(1, n.core.View().Term) // a new server may not have seen a term yet
-		n.recovery.saveHistory()
-	case n.peers[id]:
+	m, r, v := &n.membership, &n.recovery, n.core.View()
+	if id == n.cfg.ID {
+		r.history.DismissedIn = max(1, v.Term) // a new server may not have seen a term yet
+		r.saveHistory()
+		return
+	}
+	if r.history.NoteDismissals(recovery.Dismissal{Joiner: r.history.Joiners[id], Commit: v.CommitIndex}) {
+		r.save()
+	}
+	if n.peers[id] {
 		if m.dismissed == nil {
 			m.dismissed = map[raft.ID]bool{}
 		}
 		m.dismissed[id] = true
 	}
+}
+
+// wasDismissed reports whether a server that asks to join is one that was removed on request.
+func (n *Node) wasDismissed(id raft.ID) bool {
+	h := &n.recovery.history
+	return n.membership.dismissed[id] || h.IsDismissed(h.Joiners[id])
 }
 
 // isJoining reports whether this server's log may lack its admission, and so cannot show its removal either.

@@ -64,6 +64,7 @@ func (n *Node) report(to raft.ID) string {
 	report.Removed, report.Proposals = r.history.Removed, r.history.Proposals
 	report.Origin, report.Admitted = r.history.Origin, r.history.Admitted
 	report.Successor, report.Overruled = r.history.Successor, r.history.Overruled
+	report.JoinID, report.Dismissals = r.history.JoinID, r.history.Dismissals
 	report.Incarnation = r.incarnation
 	if n.cfg.Repair {
 		report.Serving, report.Twins = r.rivals.Serving(n.now()), r.twins.Refused(n.now())
@@ -135,6 +136,9 @@ func (n *Node) takeReport(now time.Duration, from raft.ID, report *recovery.Repo
 	if r.bootstrap != nil || n.cfg.Repair && n.cluster == 0 {
 		return // findCluster reads it
 	}
+	if r.history.NoteJoiner(from, report.JoinID) {
+		r.save()
+	}
 	ours := n.cluster != 0 && report.Cluster == n.cluster
 	if !n.diverged(from) && n.contradicts(report) {
 		n.setForeign(from, n.cluster)
@@ -164,6 +168,9 @@ func (n *Node) takeReport(now time.Duration, from raft.ID, report *recovery.Repo
 		}
 		if r.noteRemoved(report.Removed) {
 			r.surveyAgain(n.core, now)
+		}
+		if r.history.NoteDismissals(report.Dismissals...) {
+			r.save()
 		}
 		r.rivals.Learn(n.self(now), from, report)
 		if n.cfg.Repair || report.Successor != nil || report.Overruled != nil {

@@ -239,8 +239,12 @@ var scriptedMutants = []script{
 		{"a restore is ignored silently", serverStart, "storedHistory(log).Joining", "false"},
 	}},
 	{"server/internal/servertest.TestServerThatIsRemovedBeforeItHearsALeaderStaysOut", []patch{
-		{"an empty server forgets its removal", "node/bootstrap.go", ", DismissedIn: r.history.DismissedIn", ""},
-		{"a removed server is admitted again", "node/join.go", " || n.membership.dismissed[f.From]", ""},
+		{"an empty server forgets its removal", "node/bootstrap.go", "cmp.Or(r.history.JoinID, ", "cmp.Or("},
+		{"a removed server is admitted again", "node/join.go", " || n.wasDismissed(f.From)", ""},
+	}},
+	{"server/internal/servertest.TestJoiningServerThatMissesItsRemovalStaysOut", []patch{
+		{"a removed joiner returns later", "node/remove.go", "h.IsDismissed(h.Joiners[id])", "h == nil"},
+		{"an absent member misses a dismissal", "node/report.go", "(report.Dismissals...)", "()"},
 	}},
 	{"server/internal/servertest.TestEmptiedLogStartsNoEmptyCluster", []patch{
 		{"a snapshot is no sign of a lost log", "node/wal/length.go", "d.hasOnlySnapshot(d.identity.path)", "false"},

@@ -7,6 +7,7 @@
 //	history.go    has another server committed different entries?
 //	rivals.go     has its history replaced this server's?
 //	identity.go   which of two machines with one id is the member?
+//	joiners.go    was a server removed while it was joining?
 //	entry.go      which cluster does an empty server enter?
 //	bootstrap.go  when do empty servers start a new one?
 package recovery

@@ -67,6 +67,11 @@ type History struct {
 	// Joining is set from the time that an empty server enters a cluster until it is admitted. Meanwhile a removal of
 	// its id in the log is that of an earlier directory.
 	Joining bool `json:"joining,omitempty"`
+	// JoinID is this directory's, Joiners has that of each other server that is joining, and Dismissals those of the
+	// removed ones: see joiners.go.
+	JoinID     JoinID             `json:"joinID,omitempty"`
+	Joiners    map[raft.ID]JoinID `json:"joiners,omitempty"`
+	Dismissals []Dismissal        `json:"dismissals,omitempty"`
 	// Admitted identifies this directory, and Admissions the latest directory of each listed server: see identity.go.
 	Admitted   raft.Position             `json:"admitted,omitzero"`
 	Admissions map[raft.ID]raft.Position `json:"admissions,omitempty"`

@@ -68,9 +68,11 @@ type Report struct {
 	Apart    bool      `json:"apart,omitempty"`
 	// These fields are those of the sender's History.
 	Origin
-	Successor *Successor    `json:"successor,omitempty"`
-	Overruled []uint64      `json:"outlived,omitempty"`
-	Admitted  raft.Position `json:"admitted,omitzero"`
+	Successor  *Successor    `json:"successor,omitempty"`
+	Overruled  []uint64      `json:"outlived,omitempty"`
+	Admitted   raft.Position `json:"admitted,omitzero"`
+	JoinID     JoinID        `json:"joinID,omitempty"`
+	Dismissals []Dismissal   `json:"dismissals,omitempty"`
 	// Serving is for how long the sender's history has been in service.
 	Serving time.Duration `json:"serving,omitempty"`
 	// Incarnation is drawn at each start of a server whose transport screens its connections. Such a server names those

@@ -202,7 +202,8 @@ func TestReportWithFullListsFitsARecord(t *testing.T) {
 		Origin:    Origin{ancestry, commits},
 		Overruled: slices.Repeat([]uint64{id}, maxOverruled), Admitted: at, Serving: math.MaxInt64,
 		Rivals: slices.Repeat([]uint32{math.MaxUint32}, maxRivals), Incarnation: math.MaxUint32,
-		Twins: slices.Repeat([]Twin{{99, math.MaxUint32}}, maxTwins),
+		Twins:  slices.Repeat([]Twin{{99, math.MaxUint32}}, maxTwins),
+		JoinID: math.MaxUint32, Dismissals: slices.Repeat([]Dismissal{{math.MaxUint32, index}}, maxDismissals),
 	}
 	if size := len(r.Encode()); size > 4<<10 {
 		t.Errorf("%d bytes", size)

@@ -31,7 +31,15 @@ func (c *cluster) removeDuringCatchUp() {
 		target.leaving = false
 		return
 	}
-	c.checkRemoval(pick(c, c.running()), target, c.chance(3))
+	missesNotice := target == slow && !c.room && c.chance(2)
+	if missesNotice {
+		c.note("%d crashes", target.id)
+		c.crash(target, false)
+	}
+	err := c.checkRemoval(pick(c, c.running()), target, c.chance(3))
+	if missesNotice && err == nil {
+		c.restartRemoved(target)
+	}
 }
 
 func (c *cluster) writeBacklog() {
@@ -187,6 +195,66 @@ func TestServerThatIsRemovedWhileItCatchesUpStaysOut(t *testing.T) {
 						c.fail("Remove has returned %v", err)
 					}
 					c.restartRemoved(slow)
+				})
+			})
+		}
+	}
+}
+
+// No notice reaches a server that is down or cut off, and its log does not show that it has been a member.
+func TestJoiningServerThatMissesItsRemovalStaysOut(t *testing.T) {
+	remove := func(c *cluster, s *host) {
+		if err := c.checkRemoval(c.leader(), s, false); err != nil {
+			c.fail("Remove has returned %v", err)
+		}
+	}
+	restartOthers := func(c *cluster, s *host) {
+		for _, other := range without(c.servers, s) {
+			c.crash(other, false)
+		}
+		for _, other := range without(c.servers, s) {
+			c.start(other)
+		}
+		c.commits(progressLimit)
+	}
+	detours := map[string]func(*cluster, *host){
+		"none": remove,
+		"the others restart before": func(c *cluster, s *host) {
+			restartOthers(c, s)
+			remove(c, s)
+		},
+		"the others restart afterwards": func(c *cluster, s *host) {
+			remove(c, s)
+			restartOthers(c, s)
+		},
+		"a server that was down meanwhile leads": func(c *cluster, s *host) {
+			next := without(without(c.servers, s), c.leader())[0]
+			c.crash(next, false)
+			remove(c, s)
+			c.start(next)
+			c.run(noticeLimit)
+			if err := c.leader().Transfer(c.t.Context(), next.id); err != nil {
+				c.fail("Transfer has returned %v", err)
+			}
+		},
+	}
+	ways := map[string]func(*cluster) *host{"new": (*cluster).slowJoin, "emptied": (*cluster).slowReplacement}
+	for way, startSlowly := range ways {
+		for name, removeWithDetour := range detours {
+			t.Run(way+", "+name, func(t *testing.T) {
+				script(t, 5, func(c *cluster) {
+					s := startSlowly(c)
+					c.run(time.Second)
+					s.leaving = true
+					c.crash(s, false)
+					removeWithDetour(c, s)
+					c.restartRemoved(s)
+					s.leaving = false
+					c.rejoin(s) // an empty directory may use the id again
+					c.settle()
+					if !c.isMember(s) {
+						c.fail("server %d has not joined again", s.id)
+					}
 				})
 			})
 		}
