@@ -19,8 +19,8 @@ import (
 // that server, ahead of the configuration. Older versions ignore that frame.
 //
 // A server that is still catching up keeps asking to join until that frame reaches it, which can take long on a slow
-// link. So the other members get the frame too, and none of them admits the server again over the same connection. Go
-// servers also recognize its directory on a later connection: see recovery/joiners.go.
+// link. So the other members get the frame too, and none of them admits the server again over the same connection. With
+// Config.Repair, they also recognize its directory on a later connection: see recovery/joiners.go.
 
 var (
 	// ErrNotMember: the server to remove is not in the cluster.
@@ -185,6 +185,21 @@ func (n *Node) noteDismissal(id raft.ID) {
 		}
 		m.dismissed[id] = true
 	}
+}
+
+// noteJoiner records whether a server is joining, and with which directory.
+func (n *Node) noteJoiner(id raft.ID, report *recovery.Report) {
+	r := &n.recovery
+	previous := r.history.Joiners[id]
+	if !r.history.NoteJoiner(id, report.JoinID) {
+		return
+	}
+	// If a new directory replaces a member that was joining, a later removal of the id must keep out both.
+	isNewDirectory := report.Admitted.Index == 0
+	if v, conf := n.view(); isNewDirectory && conf.IsMember(id) {
+		r.history.NoteDismissals(recovery.Dismissal{Joiner: previous, Commit: v.CommitIndex})
+	}
+	r.save()
 }
 
 // wasDismissed reports whether a server that asks to join is one that was removed on request.

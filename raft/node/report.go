@@ -136,9 +136,7 @@ func (n *Node) takeReport(now time.Duration, from raft.ID, report *recovery.Repo
 	if r.bootstrap != nil || n.cfg.Repair && n.cluster == 0 {
 		return // findCluster reads it
 	}
-	if r.history.NoteJoiner(from, report.JoinID) {
-		r.save()
-	}
+	n.noteJoiner(from, report)
 	ours := n.cluster != 0 && report.Cluster == n.cluster
 	if !n.diverged(from) && n.contradicts(report) {
 		n.setForeign(from, n.cluster)

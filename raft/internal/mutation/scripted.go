@@ -244,6 +244,7 @@ var scriptedMutants = []script{
 	}},
 	{"server/internal/servertest.TestJoiningServerThatMissesItsRemovalStaysOut", []patch{
 		{"a removed joiner returns later", "node/remove.go", "h.IsDismissed(h.Joiners[id])", "h == nil"},
+		{"a replaced joiner returns", "node/remove.go", "isNewDirectory && ", "isNewDirectory && false && "},
 		{"an absent member misses a dismissal", "node/report.go", "(report.Dismissals...)", "()"},
 	}},
 	{"server/internal/servertest.TestEmptiedLogStartsNoEmptyCluster", []patch{

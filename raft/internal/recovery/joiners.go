@@ -22,8 +22,8 @@ type JoinID uint32
 // NewJoinID draws a JoinID that is not 0.
 func NewJoinID() JoinID { return JoinID(rand.Uint32() | 1) }
 
-// Dismissal says that a joining server was removed on request. Commit is the commitIndex at that time. Its JSON
-// names are short, because every report has it.
+// Dismissal says that a joining server was removed on request, or replaced. Commit is the commitIndex at that time.
+// The JSON names are short, because reports have little room.
 type Dismissal struct {
 	Joiner JoinID `json:"j"`
 	Commit uint64 `json:"c"`
@@ -45,8 +45,8 @@ func (h *History) NoteJoiner(server raft.ID, joiner JoinID) bool {
 	return true
 }
 
-// NoteDismissals adds dismissals, and reports whether the History has changed. It keeps the latest ones, so servers that
-// exchange their lists end up with the same.
+// NoteDismissals adds dismissals, and reports whether the History has changed. It keeps the latest ones, so servers
+// that exchange their lists end up with the same.
 func (h *History) NoteDismissals(dismissals ...Dismissal) bool {
 	before := slices.Clone(h.Dismissals)
 	for _, d := range dismissals {
@@ -62,7 +62,7 @@ func (h *History) NoteDismissals(dismissals ...Dismissal) bool {
 	return !slices.Equal(before, h.Dismissals)
 }
 
-// IsDismissed reports whether a joining server was removed on request.
+// IsDismissed reports whether a joining server was removed on request, or replaced.
 func (h *History) IsDismissed(joiner JoinID) bool {
 	return slices.ContainsFunc(h.Dismissals, func(d Dismissal) bool { return d.Joiner == joiner })
 }

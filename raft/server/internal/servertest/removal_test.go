@@ -201,7 +201,7 @@ func TestServerThatIsRemovedWhileItCatchesUpStaysOut(t *testing.T) {
 	}
 }
 
-// No notice reaches a server that is down or cut off, and its log does not show that it has been a member.
+// No notice reaches a server that is down, and its log does not show that it has been a member.
 func TestJoiningServerThatMissesItsRemovalStaysOut(t *testing.T) {
 	remove := func(c *cluster, s *host) {
 		if err := c.checkRemoval(c.leader(), s, false); err != nil {
@@ -226,6 +226,14 @@ func TestJoiningServerThatMissesItsRemovalStaysOut(t *testing.T) {
 		"the others restart afterwards": func(c *cluster, s *host) {
 			remove(c, s)
 			restartOthers(c, s)
+		},
+		"another directory has its id meanwhile": func(c *cluster, s *host) {
+			first := s.dir
+			c.empty(s)
+			c.startSlowly(s)
+			c.crash(s, false)
+			remove(c, s)
+			s.dir = first
 		},
 		"a server that was down meanwhile leads": func(c *cluster, s *host) {
 			next := without(without(c.servers, s), c.leader())[0]
