@@ -144,6 +144,7 @@ func useLessons(t *testing.T, b *browser, site string) {
 	wantSpoken(t, tb, "Next goal: ")
 	tb.eval("stage.pause()", nil)
 	wantAccessible(t, tb, "a lesson")
+	wantFocusClearOfTheButton(t, tb)
 
 	tb.view(390, 664, "light")
 	tb.eval(`scrollTo(0, 1e5), location.hash = "lesson=8"`, nil)
@@ -167,6 +168,20 @@ func useLessons(t *testing.T, b *browser, site string) {
 	tb.press(kb.Escape + "h0?")
 	waitTrue(t, tb, "no shortcut to act", spreadTimeout,
 		"!"+isLarge+` && !document.querySelector("dialog[open], stage-scene .menu:not([hidden])")`)
+}
+
+// wantFocusClearOfTheButton scrolls a zoomed lesson until the sticky button covers a server, and focuses that server.
+func wantFocusClearOfTheButton(t *testing.T, tb *tab) {
+	t.Helper()
+	tb.view(zoomedWidth, zoomedHeight, "light")
+	waitTrue(t, tb, "the focused server to be above the button", spreadTimeout, `(() => {
+		const server = document.querySelector("cluster-ring .server"), button = document.querySelector(".tasks .step");
+		server.blur();
+		scrollBy(0, server.getBoundingClientRect().bottom - innerHeight + 10);
+		server.focus();
+		const overlap = server.getBoundingClientRect().bottom - button.getBoundingClientRect().top;
+		return overlap <= 0 || overlap;
+	})()`)
 }
 
 func useClass(t *testing.T, b *browser, site string) {
