@@ -50,11 +50,14 @@ window.e2eAccess = (() => {
     if (element === document.body || element.localName === "iframe") return [];
     if (visited.has(element)) return null;
     visited.add(element);
+    // The touch target of a message is larger than its shape, and does not hide the messages below it.
+    const isTransparent = (other) => !element.contains(other) && getComputedStyle(other).fill === "rgba(0, 0, 0, 0)";
+    const topmostAt = (x, y) => document.elementsFromPoint(x, y).find((other) => !isTransparent(other)) ?? null;
     const isSeen = ({ left, right, top, bottom }) => {
       [left, right] = [Math.max(left, 0), Math.min(right, innerWidth)];
       [top, bottom] = [Math.max(top, 0), Math.min(bottom, innerHeight)];
       const parts = left < right && top < bottom ? [0.15, 0.5, 0.85] : [];
-      const hit = (x, y) => document.elementFromPoint(left + x * (right - left), top + y * (bottom - top));
+      const hit = (x, y) => topmostAt(left + x * (right - left), top + y * (bottom - top));
       return parts.some((x) => parts.some((y) => element.contains(hit(x, y))));
     };
     return [...element.getClientRects()].some(isSeen) ? [] : [`${describe(element)} has the focus out of view`];
