@@ -184,6 +184,27 @@ func wantFocusClearOfTheButton(t *testing.T, tb *tab) {
 	})()`)
 }
 
+// Large messages on a small ring would hide each other, and the focus.
+func TestPausedMessagesShrinkWithTheRing(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startBrowser(t, browserOptions{}).open(startServer(t).url + "learn/#1")
+	waitText(t, tb, ".step", "Skip the question", stageTimeout)
+	tb.click(".choices button")
+	const cross = `document.querySelector("cluster-ring .message .cross")`
+	var large float64
+	tb.eval(`(async () => {
+		do {
+			stage.pause();
+			await stage.step();
+			await new Promise(requestAnimationFrame);
+		} while (!`+cross+`);
+		return `+cross+`.getBBox().width;
+	})()`, &large)
+	tb.view(zoomedWidth, zoomedHeight, "light")
+	waitTrue(t, tb, "a smaller message", spreadTimeout, fmt.Sprintf("%s.getBBox().width < %v", cross, large))
+}
+
 func useClass(t *testing.T, b *browser, site string) {
 	teacher, link := b.openChecked(site+"class/"), ""
 	waitFor(t, "the class", loadTimeout, func() error { return teacher.tryEval("classroom.link()", &link) })

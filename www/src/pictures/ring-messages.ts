@@ -19,12 +19,15 @@ export class RingMessages {
   readonly layer = svg("g", { class: "messages" });
   #drawn = new Map<number, SVGGElement>();
   #positions = new Map<number, Point>();
+  #size = 0;
 
   constructor(private clicked: (message: number) => void) {}
 
   draw(moment: Moment, at: number | null, geometry: Geometry, picked: number | undefined): void {
     const size = messageSize(geometry),
       grip = Math.max(size * 1.7, phone.matches ? 22 : 0);
+    const isResized = size !== this.#size; // as when a phone is rotated, or the page is zoomed
+    this.#size = size;
     const seen = new Set<number>();
     const show = (flight: Flight, now: number | null, lost: boolean) => {
       const from = geometry.spots[flight.from];
@@ -38,7 +41,9 @@ export class RingMessages {
       set(element, "transform", `translate(${x.toFixed(1)} ${y.toFixed(1)})`);
       set(element, "data-lost", lost);
       set(element, "data-picked", flight.message === picked);
-      set(element.firstElementChild!, "r", grip); // the size changes when a phone is rotated
+      const target = element.firstElementChild!;
+      set(target, "r", grip);
+      if (isResized) element.replaceChildren(target, ...messageShapes(flight, size, isHeartbeat(flight)));
     };
     for (const flight of moment.flights.values()) show(flight, at, false);
     for (const { flight, at: end } of moment.lost)
