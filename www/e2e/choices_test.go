@@ -30,13 +30,14 @@ func TestLoserGetsAllItsWritesBack(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	signaling, home, away := startServer(t), startBrowser(t, browserOptions{}), startBrowser(t, browserOptions{})
-	page := pageWith(t, joinScript(signaling, "host"))
+	page := pageWith(t, joinScript(signaling, "dynamic"))
 	acceptPages(signaling, page)
 	host := home.open(page)
 	waitQuorum(t, 1, host)
 	link := host.state().Room.Link
 	guest := away.open(link)
 	waitQuorum(t, 1, guest)
+	host.eval("tabraft.isolate(true)", nil) // so that it cannot hand over its vote
 	host.close()
 	continueAlone(t, guest, "guest")
 	guest.close()
@@ -63,11 +64,18 @@ func TestLoserGetsAllItsWritesBack(t *testing.T) {
 	waitTrue(t, host, "the complete archive", spreadTimeout, `tabraft.read(replaced.id).then((all) =>
 		"late" in all && replaced.why === "discarded" && replaced.id === tabraft.state().kept[0].id)`)
 
-	// A write that the restore has not seen does not undo it.
-	guest.eval("tabraft.isolate(true)", nil)
+	// A write that the restore has not seen does not undo it. For that write, the host hands its vote to the guest.
+	var archive string
+	host.eval("replaced.id", &archive)
+	waitTrue(t, host, "the host's vote", gatherTimeout, `tabraft.state().role === "leader"`)
+	waitQuorum(t, 1, host, guest)
+	host.eval("tabraft.leave()", nil)
+	host.close()
 	guest.eval(`tabraft.put("unseen", "yes")`, nil)
 	guest.close()
-	host.eval(`tabraft.found(replaced.id).then(() => tabraft.put("restored", "yes"))`, nil)
+	host = home.open(link)
+	waitTrue(t, host, "the archives after a reload", loadTimeout, "window.tabraft?.state().kept.length === 2")
+	host.eval(fmt.Sprintf(`tabraft.found(%q).then(() => tabraft.put("restored", "yes"))`, archive), nil)
 	waitConflict(t, host, away.open(link))
 }
 
