@@ -83,15 +83,18 @@ func TestPeerGivesARoomBack(t *testing.T) {
 					s.configuration.committed && (s.voting.quorum !== "fixed" || s.quorum.voters === 2) &&
 					s.members.some((m) => !m.self && m.reachable && m.commitIndex === s.lastIndex))`)
 				owner.close()
-				owner = startBrowser(t, browserOptions{}).open(room.Link(page))
 
 				// After the first loss, the peer is the host, unless the quorum is fixed.
-				if item == "a" || quorum == "fixed" {
+				if item == "b" && quorum != "fixed" {
+					owner = startBrowser(t, browserOptions{}).open(room.Link(page))
+				} else {
+					// Wait for the peer first. Until it steps down, a leader would still admit the new browser.
+					printed, err := peer.life.line("\techo ", gatherTimeout)
+					must.Succeed(t, err)
+					owner = startBrowser(t, browserOptions{}).open(room.Link(page))
 					waitTrue(t, owner, "the advice", gatherTimeout,
 						`window.tabraft?.state().reason.includes("Get a room back from a peer")`)
 					wantRejection(t, owner, "tabraft.found()", "invalid")
-					printed, err := peer.life.line("\techo ", gatherTimeout)
-					must.Succeed(t, err)
 					command := strings.NewReplacer("LINK", peer.link, "DIRECTORY", peer.dir).Replace(manual)
 					if item == "b" {
 						command = printed
