@@ -371,3 +371,23 @@ func TestLessonAfterOtherMoves(t *testing.T) {
 		waitText(t, tb, ".which", "prevote", spreadTimeout)
 	})
 }
+
+// A control has its name from the moment that it appears, and not only after the simulator's first frame.
+func TestLessonsShowNoUnnamedControlWhileLoading(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startBrowser(t, browserOptions{}).openWith(startServer(t).url+"learn/", openOptions{inject: `
+		window.unnamed = new Set();
+		new MutationObserver(() => {
+			for (const control of document.querySelectorAll("main :is(button, summary)")) {
+				const name = control.ariaLabel || control.textContent.trim();
+				if (!name && control.checkVisibility()) unnamed.add(control.parentElement.outerHTML.slice(0, 200));
+			}
+		}).observe(document, { childList: true, subtree: true })`})
+	waitText(t, tb, "stage-rules", "Safety holds", loadTimeout)
+	var unnamed []string
+	tb.eval("[...unnamed]", &unnamed)
+	for _, parent := range unnamed {
+		t.Errorf("a control had no name in %s", parent)
+	}
+}

@@ -10,7 +10,7 @@ const speeds = [0.01, 0.05, 0.1, 0.2, 1];
 
 export class StageControls extends HTMLElement {
   #player!: Player;
-  #play = button("", () => this.toggle(), { class: "play" });
+  #play = button("", () => this.toggle(), { class: "play", "aria-label": "Play" });
   #back = button("", () => this.step(-1), {
     title: "Previous event (←)",
     "aria-label": "Previous event",

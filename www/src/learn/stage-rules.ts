@@ -20,6 +20,7 @@ export class StageRules extends HTMLElement {
         h("fieldset", {}, h("legend", {}, "Remove a rule to see why Raft needs it"), this.#bugs),
       ),
     );
+    this.#drawProperties(stage.lights); // names the button before the first frame
     player.watch(({ moment }) => {
       this.#drawProperties(stage.lights);
       for (const bug of stage.flaws) {
