@@ -4,7 +4,6 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"path/filepath"
 	"regexp"
 	"testing"
 
@@ -19,13 +18,8 @@ var navigation = regexp.MustCompile(`\b(history\.(back|forward|go)|navigation\.(
 
 // On a busy machine, the answer to such a script is sometimes lost with its document, and eval then fails the test.
 func TestBrowserTestsNavigateOnlyThroughLeaveBy(t *testing.T) {
-	names, err := filepath.Glob("../e2e/*.go")
-	must.Succeed(t, err)
-	if len(names) == 0 {
-		t.Fatal("found no browser tests")
-	}
 	files := token.NewFileSet()
-	for _, name := range names {
+	for _, name := range browserTestFiles(t) {
 		file, err := parser.ParseFile(files, name, nil, parser.SkipObjectResolution)
 		must.Succeed(t, err)
 		ast.Inspect(file, func(n ast.Node) bool {

@@ -5,7 +5,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
 	"os"
@@ -120,13 +119,11 @@ func startProxy(t *testing.T, s *server, page string, slow bool) string {
 	if page != "" {
 		mux.HandleFunc("/{$}", func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, page) })
 	}
-	proxy := httptest.NewUnstartedServer(mux)
+	listener := listenOnFreePort(t)
 	if slow {
-		proxy.Listener = &slowListener{Listener: proxy.Listener}
+		listener = &slowListener{Listener: listener}
 	}
-	proxy.Start()
-	t.Cleanup(proxy.Close)
-	return proxy.URL
+	return serveHandlerOn(t, listener, mux)
 }
 
 // assetOf returns the address of a file that the first page names in a meta element.

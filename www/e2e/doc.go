@@ -6,7 +6,7 @@
 //	internet_linux.go a simulated internet: hosts in separate networks, with latency and loss
 //	member_linux.go   `tabraft peer` on such a host, driven by the test
 //	process.go        programs that the tests start
-//	server.go         `tabraft serve` as a process that can be killed and restarted
+//	server.go         `tabraft serve` as a process that can be killed and restarted, and the tests' own sites
 //	browser.go        a Chromium with its own profile
 //	spare.go          a pool of running browsers that tests reuse
 //	tab.go            a tab: evaluate, reload, close, kill its renderer

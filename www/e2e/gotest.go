@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path"
@@ -98,8 +97,9 @@ func testBinary(t *testing.T, packagePath string) string {
 // A testHost opens goTestPage in a browser of its kind. quota, if above zero, is how many bytes the origin may store.
 type testHost func(t *testing.T, origin string, quota int) anyTab
 
+// inChromiumTab uses a new profile, so that no earlier test affects the storage.
 func inChromiumTab(t *testing.T, origin string, quota int) anyTab {
-	return prepareChromium(startBrowser(t, browserOptions{}).open(blank), origin, quota)
+	return prepareChromium(startBrowser(t, browserOptions{profile: profileDir(t)}).open(blank), origin, quota)
 }
 
 func inPrivateChromiumTab(t *testing.T, origin string, quota int) anyTab {
@@ -155,10 +155,8 @@ func runGoTest(t *testing.T, host testHost, where, packagePath string, quota int
 	})
 	serveFile(mux, "/wasm_exec.js", filepath.Join(strings.TrimSpace(string(root)), "lib", "wasm", "wasm_exec.js"))
 	serveFile(mux, "/test.wasm", binary)
-	site := httptest.NewServer(mux)
-	defer site.Close()
 
-	tb := host(t, strings.Replace(site.URL, "127.0.0.1", "localhost", 1), quota)
+	tb := host(t, strings.Replace(serveHandler(t, mux), "127.0.0.1", "localhost", 1), quota)
 	waitFor(t, "the test page to load", loadTimeout, func() error { return tb.tryEval("takeProgress.name", nil) })
 	args := append([]string{"test.wasm", "-test.v", "-test.timeout=" + goTestTimeout.String()}, arguments...)
 	encoded, err := json.Marshal(args)

@@ -3,7 +3,6 @@ package e2e
 import (
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
 	"regexp"
@@ -351,13 +350,12 @@ func checkSandbox[T browserTab[T]](t *testing.T, open func(url string) T) {
 			h.ServeHTTP(w, r)
 		})
 	}
-	elsewhere := httptest.NewServer(count(http.NotFoundHandler()))
-	defer elsewhere.Close()
+	elsewhere := serveHandler(t, count(http.NotFoundHandler()))
 	to, err := url.Parse(startServer(t).url)
 	must.Succeed(t, err)
 	site := below(t, "", count(httputil.NewSingleHostReverseProxy(to)))
-	text := strings.NewReplacer("ADDRESS", elsewhere.URL+"/stolen", "SITE", site+"stolen",
-		"SOCKET", "ws"+strings.TrimPrefix(elsewhere.URL, "http")+"/stolen").Replace(hostileCode)
+	text := strings.NewReplacer("ADDRESS", elsewhere+"/stolen", "SITE", site+"stolen",
+		"SOCKET", "ws"+strings.TrimPrefix(elsewhere, "http")+"/stolen").Replace(hostileCode)
 
 	look := func(t *testing.T, tb anyTab) {
 		waitTrue(t, tb, "the page's files", loadTimeout, "window.lab !== undefined")

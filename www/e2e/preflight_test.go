@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -14,12 +13,11 @@ import (
 
 // blankPage serves an empty page at a localhost address, which is a secure context like https.
 func blankPage(t *testing.T) string {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	origin := serveHandler(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/html")
 		w.Write([]byte("<!doctype html><title>blank</title>"))
 	}))
-	t.Cleanup(server.Close)
-	return strings.Replace(server.URL, "127.0.0.1", "localhost", 1) + "/"
+	return strings.Replace(origin, "127.0.0.1", "localhost", 1) + "/"
 }
 
 // rawLink is JavaScript that defines window.link, a function that opens a data channel with signaling over a

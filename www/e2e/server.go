@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -81,7 +82,7 @@ func startServerAt(t testing.TB, host string) *server {
 	return s
 }
 
-// lastPort is the last port that freePort tried. It starts below the ephemeral range.
+// lastPort is the last port that was tried. It starts below the ephemeral range.
 var lastPort atomic.Int32
 
 func init() { lastPort.Store(20_000) }
@@ -90,17 +91,38 @@ func init() { lastPort.Store(20_000) }
 // browser has no data from another test for that origin.
 func freePort(t testing.TB) string {
 	t.Helper()
+	listener := listenOnFreePort(t)
+	defer listener.Close()
+	return strconv.Itoa(listener.Addr().(*net.TCPAddr).Port)
+}
+
+// listenOnFreePort listens on a port of 127.0.0.1 that no other test gets.
+func listenOnFreePort(t testing.TB) net.Listener {
+	t.Helper()
 	for {
-		port := strconv.Itoa(int(lastPort.Add(1)))
-		l, err := net.Listen("tcp", "127.0.0.1:"+port)
+		listener, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", lastPort.Add(1)))
 		if err == nil {
-			l.Close()
-			return port
+			return listener
 		}
 		if !errors.Is(err, syscall.EADDRINUSE) {
 			t.Fatal(err)
 		}
 	}
+}
+
+// serveHandler serves h on a port of its own until the test ends. It returns the origin, such as
+// http://127.0.0.1:20001.
+func serveHandler(t testing.TB, h http.Handler) string {
+	t.Helper()
+	return serveHandlerOn(t, listenOnFreePort(t), h)
+}
+
+// serveHandlerOn is like serveHandler, for a given listener.
+func serveHandlerOn(t testing.TB, listener net.Listener, h http.Handler) string {
+	site := &httptest.Server{Listener: listener, Config: &http.Server{Handler: h}}
+	site.Start()
+	t.Cleanup(site.Close)
+	return site.URL
 }
 
 // start starts or restarts the server on its port.

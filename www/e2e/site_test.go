@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
 	"os"
@@ -66,9 +65,8 @@ func staticFiles(t *testing.T) string {
 // below serves h under a path prefix, which is stripped from each request. It returns the URL of that prefix.
 func below(t *testing.T, path string, h http.Handler) string {
 	t.Helper()
-	s := httptest.NewServer(http.StripPrefix(path, h))
-	t.Cleanup(s.Close)
-	return strings.Replace(s.URL, "127.0.0.1", "localhost", 1) + path + "/"
+	origin := serveHandler(t, http.StripPrefix(path, h))
+	return strings.Replace(origin, "127.0.0.1", "localhost", 1) + path + "/"
 }
 
 // Without a signaling server, the tabs of one browser form a cluster. The pages mention that only this browser can take
@@ -249,9 +247,8 @@ func TestStageInASandbox(t *testing.T) {
 			}
 			return nil
 		}
-		around := httptest.NewServer(proxy)
-		t.Cleanup(around.Close)
-		tb := startBrowser(t, browserOptions{}).open(around.URL + "/embed/")
+		around := serveHandler(t, proxy)
+		tb := startBrowser(t, browserOptions{}).open(around + "/embed/")
 		waitTrue(t, tb, "the reason, with "+name, loadTimeout,
 			`[...document.querySelectorAll("p")].some((p) => p.offsetHeight > 0 && p.innerText.includes("allow-same-origin"))`)
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
 	"os"
@@ -64,9 +63,7 @@ func withScript(t *testing.T, site, script string) string {
 	mux.HandleFunc("/{$}", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintf(w, `%s<script src="added.js"></script>`, page)
 	})
-	proxy := httptest.NewServer(mux)
-	t.Cleanup(proxy.Close)
-	return proxy.URL
+	return serveHandler(t, mux)
 }
 
 // killNetworkProcess kills the child of a WebKit that holds its connections and its storage.
