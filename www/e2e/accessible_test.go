@@ -188,7 +188,12 @@ func wantFocusClearOfTheButton(t *testing.T, tb *tab) {
 func TestPausedMessagesShrinkWithTheRing(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	tb := startBrowser(t, browserOptions{}).open(startServer(t).url + "learn/#1")
+	tb := startBrowser(t, browserOptions{}).open(blank)
+	// An animated step would still show messages that have already arrived.
+	mustCall(tb, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{
+		Features: []*emulation.MediaFeature{{Name: "prefers-reduced-motion", Value: "reduce"}},
+	})
+	tb.navigate(startServer(t).url + "learn/#1")
 	waitText(t, tb, ".step", "Skip the question", stageTimeout)
 	tb.click(".choices button")
 	const cross = `document.querySelector("cluster-ring .message .cross")`
