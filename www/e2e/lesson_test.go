@@ -34,15 +34,15 @@ func TestLessonInRealTabs(t *testing.T) {
 			return (wants ? innerText.includes(wants) : innerText === "") || innerText;
 		})()`, wants))
 	}
-	// On a busy computer, another tab may have taken over.
-	waitTrue(t, teacher, "this tab to lead", gatherTimeout, `(() => {
-		const button = document.querySelector("tabraft-lesson button.primary");
-		if (button.textContent === "Lead") button.click();
-		return button.textContent.startsWith("Cut off") || button.textContent;
+	// The lesson isolates the leader, which does not notice. On a busy computer, another tab may take over at any time
+	// before that. The lesson then goes back, so press whichever button it offers.
+	waitTrue(t, teacher, "this tab to be an isolated leader", gatherTimeout, `(() => {
+		if (document.querySelectorAll("tabraft-lesson li[data-done]").length === 3) return true;
+		const button = document.querySelector("tabraft-lesson button.primary"), label = button.textContent;
+		if (label === "Lead" || label !== window.e2ePressed) button.click();
+		window.e2ePressed = label;
+		return label;
 	})()`)
-	step(3)
-	press() // isolates the leader, which does not notice
-	step(4)
 	waitTrue(t, teacher, "two leaders of different terms", gatherTimeout, `(() => {
 		const terms = tabraft.state().members.filter((m) => m.role === "leader").map((m) => m.term);
 		return terms.length === 2 && terms[0] !== terms[1] || terms;
