@@ -96,6 +96,7 @@ func TestToDoListKeepsItsOrder(t *testing.T) {
 	var link string
 	first.eval("location.href", &link)
 	tabs, want := []*tab{first, b.open(link + "&program=missing.wasm")}, ""
+	waitText(t, tabs[1], "[role=status]", "copies are here", loadTimeout)
 	shows := func(tb *tab) {
 		t.Helper()
 		waitTrue(t, tb, "the list "+want, loadTimeout,

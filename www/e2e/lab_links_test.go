@@ -62,7 +62,7 @@ func TestRestoreItBringsBackTheStudentsOwnLatestWork(t *testing.T) {
 	open(graded, "graded database")
 	write("kvraft/", "laterDatabase")
 	open(friend, "friend friendsDatabase")
-	tb.leaveBy(`location.reload()`)
+	tb.reload()
 	tb.waitLab()
 	open(graded, "graded friendsDatabase")
 	restore("own laterDatabase")
