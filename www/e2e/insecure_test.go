@@ -105,14 +105,23 @@ func TestPlainHTTPStoppedTab(t *testing.T) {
 	t.Parallel()
 	r := startInsecureRoom(t)
 	tabs := r.openTabs(3)
-	w, l := newMonitor(t), startLoad(t, "", 4, 50*time.Millisecond)
+	w := newMonitor(t)
 	for _, tb := range tabs {
 		w.follow(tb)
-		l.use(tb, 1)
 	}
 	stopped := r.waitCluster(3, tabs...)
 	id := stopped.state().ID
+	l := startLoad(t, "", 4, 50*time.Millisecond)
+	if outcome := l.ask(stopped, "before")(commandTimeout); outcome != string(answered) {
+		t.Fatalf("the write before the suspension: %s", outcome)
+	}
+
+	// A tab that is suspended in the middle of a write or a read keeps its log, so the clients start afterwards.
+	sameMaps(t, moveTimeout, tabs)
 	suspensions[0].begin(stopped)
+	for _, tb := range tabs {
+		l.use(tb, 1)
+	}
 	heir := r.openTab()
 	w.follow(heir)
 	l.use(heir, 1)
