@@ -202,6 +202,16 @@ func (n *Node) noteJoiner(id raft.ID, report *recovery.Report) {
 	r.save()
 }
 
+// joinID returns the JoinID to report. A crash can undo this server's admission until a later save has finished, so the
+// others must not forget the JoinID before that.
+func (n *Node) joinID() recovery.JoinID {
+	r := &n.recovery
+	if r.history.JoinID == 0 && n.saving.latest <= r.savesAtAdmission {
+		return r.formerJoinID
+	}
+	return r.history.JoinID
+}
+
 // wasDismissed reports whether a server that asks to join is one that was removed on request.
 func (n *Node) wasDismissed(id raft.ID) bool {
 	h := &n.recovery.history

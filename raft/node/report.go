@@ -64,7 +64,7 @@ func (n *Node) report(to raft.ID) string {
 	report.Removed, report.Proposals = r.history.Removed, r.history.Proposals
 	report.Origin, report.Admitted = r.history.Origin, r.history.Admitted
 	report.Successor, report.Overruled = r.history.Successor, r.history.Overruled
-	report.JoinID, report.Dismissals = r.history.JoinID, r.history.Dismissals
+	report.JoinID, report.Dismissals = n.joinID(), r.history.Dismissals
 	report.Incarnation = r.incarnation
 	if n.cfg.Repair {
 		report.Serving, report.Twins = r.rivals.Serving(n.now()), r.twins.Refused(n.now())

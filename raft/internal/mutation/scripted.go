@@ -247,6 +247,9 @@ var scriptedMutants = []script{
 		{"a replaced joiner returns", "node/remove.go", "isNewDirectory && ", "isNewDirectory && false && "},
 		{"an absent member misses a dismissal", "node/report.go", "(report.Dismissals...)", "()"},
 	}},
+	{"server/internal/servertest.TestServerThatCrashesAsItFinishesJoiningStaysOut", []patch{
+		{"a joiner is forgotten too early", "node/remove.go", "return r.formerJoinID", "return 0"},
+	}},
 	{"server/internal/servertest.TestEmptiedLogStartsNoEmptyCluster", []patch{
 		{"a snapshot is no sign of a lost log", "node/wal/length.go", "d.hasOnlySnapshot(d.identity.path)", "false"},
 		{"a server bootstraps after a loss", "node/bootstrap.go", " && r.stored.Lost == \"\"", ""},

@@ -269,6 +269,40 @@ func TestJoiningServerThatMissesItsRemovalStaysOut(t *testing.T) {
 	}
 }
 
+// A server that has caught up is still joining after a crash, unless it has stored that it has finished.
+func TestServerThatCrashesAsItFinishesJoiningStaysOut(t *testing.T) {
+	for _, way := range []string{"new", "emptied"} {
+		for delay := 5 * time.Millisecond; delay < 2*time.Second; delay *= 2 {
+			t.Run(fmt.Sprint(way, ", crash after ", delay), func(t *testing.T) {
+				script(t, 3, func(c *cluster) {
+					s := without(c.servers, c.leader())[0]
+					if way == "new" {
+						s = c.add(true)
+					} else {
+						c.crash(s, false)
+						c.empty(s)
+						s.join = true
+					}
+					c.diskLatency = 100 * time.Millisecond
+					c.start(s)
+					for end := c.clock.Now() + progressLimit; c.report(s).Admitted.Index == 0; time.Sleep(c.latency) {
+						if c.clock.Now() > end {
+							c.fail("endless wait: server %d is not admitted", s.id)
+						}
+					}
+					time.Sleep(delay)
+					s.leaving = true
+					c.crash(s, false)
+					if err := c.checkRemoval(c.leader(), s, false); err != nil {
+						c.fail("Remove has returned %v", err)
+					}
+					c.restartRemoved(s)
+				})
+			})
+		}
+	}
+}
+
 // Nothing from the leader that admits and removes the server arrives, so the next leader has to tell it. In about 19 of
 // 20 rounds, it has not learned a term by then, and its directory still counts as empty.
 func TestServerThatIsRemovedBeforeItHearsALeaderStaysOut(t *testing.T) {
