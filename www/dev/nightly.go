@@ -190,6 +190,10 @@ func (sh *shell) downloadModulesOf(commits []string) error {
 }
 
 func installAndDeploy(r *testRun, tests []test) error {
+	// A clone runs its tests in a private network, so it needs their modules in the cache.
+	if err := r.run("go", "mod", "download"); err != nil {
+		return err
+	}
 	tests = slices.DeleteFunc(tests, func(t test) bool { return t.module == deployModule })
 	return errors.Join(r.inBrowsers(tests, r.anySite()), testDeploy(r))
 }
