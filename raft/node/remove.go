@@ -146,7 +146,7 @@ func (n *Node) requestRemoval(from, id raft.ID) {
 			n.cfg.Transport.Send(v.Leader, wire.AppendRemove(nil, n.header(), id))
 		}
 	case conf.IsMember(from) && conf.IsMember(id):
-		m.policy.Remove(id, n.now(), v.CommitIndex)
+		m.policy.Remove(id, n.now(), v.CommitIndex, n.matchOf(from))
 		m.changes++
 		// Bound the map by clearing it. That is safe, because the members repeat their requests.
 		if m.requesters == nil || len(m.requesters) > raft.MaxMembers {
@@ -156,6 +156,17 @@ func (n *Node) requestRemoval(from, id raft.ID) {
 			m.requesters[id] = append(m.requesters[id], from)
 		}
 	}
+}
+
+// matchOf returns the last entry that a member is known to share with this leader.
+func (n *Node) matchOf(id raft.ID) uint64 {
+	st := n.core.Status()
+	for _, follower := range st.Progress {
+		if follower.ID == id {
+			return follower.Match
+		}
+	}
+	return st.LastIndex // the member is the leader itself
 }
 
 // dismiss tells a member, and the others of conf, that this leader is removing it on request.

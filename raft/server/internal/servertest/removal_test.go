@@ -180,6 +180,38 @@ func TestRemovalBesideALaggingVoterIsRefused(t *testing.T) {
 	})
 }
 
+// The refusal waits behind the caller's backlog, while the caller goes on repeating its request.
+func TestRemovalThatIsRefusedToALaggingCallerDoesNotHappen(t *testing.T) {
+	for _, ofLeader := range []bool{false, true} {
+		for wait := time.Duration(0); wait < 3*time.Second; wait += 500 * time.Millisecond {
+			t.Run(fmt.Sprint("ofLeader=", ofLeader, ", after ", wait), func(t *testing.T) {
+				script(t, 3, func(c *cluster) {
+					slow := c.slowReturn()
+					c.run(wait)
+					target := c.leader()
+					if !ofLeader {
+						target = without(without(c.servers, slow), target)[0]
+					}
+					ctx, cancel := context.WithTimeout(c.t.Context(), removalLimit)
+					defer cancel()
+					if err := slow.Remove(ctx, target.id); !errors.Is(err, node.ErrWouldLoseQuorum) {
+						c.fail("Remove has returned %v", err)
+					}
+					c.settle()
+					c.run(noticeLimit)
+					if !c.isMember(target) {
+						c.fail("server %d was removed after the refusal", target.id)
+					}
+					target.leaving = true
+					if err := c.checkRemoval(slow, target, false); err != nil {
+						c.fail("after the catch-up, Remove has returned %v", err)
+					}
+				})
+			})
+		}
+	}
+}
+
 func TestServerThatIsRemovedWhileItCatchesUpStaysOut(t *testing.T) {
 	ways := map[string]func(*cluster) *host{
 		"new": (*cluster).slowJoin, "emptied": (*cluster).slowReplacement, "behind": (*cluster).slowReturn,
