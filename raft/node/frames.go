@@ -56,7 +56,7 @@ func (n *Node) handleFrame(now time.Duration, peer raft.ID, b []byte) {
 		n.requestRemoval(f.From, f.Remove)
 	case wire.KindRemoveRefused:
 		if f.From == n.core.View().Leader {
-			n.membership.refuse(f.Remove, n.cfg.Transport, n.header())
+			n.refuseRemoval(f.Remove)
 		}
 	case wire.KindTransfer:
 		n.handleTransfer(f)

@@ -115,7 +115,7 @@ func (n *Node) changeMembers(now time.Duration) bool {
 		m.next = min(m.next, now+membership.RetryInterval) // Devices may change at any time
 	}
 	for _, id := range d.Refused {
-		m.refuse(id, n.cfg.Transport, n.header())
+		n.refuseRemoval(id)
 	}
 	if !d.Changed {
 		return false

@@ -40,9 +40,15 @@ type removals struct {
 	// calls has this server's calls of Remove that have not returned.
 	calls []*removal
 	// requesters has, on the leader, the other members that have requested each member's removal.
-	requesters map[raft.ID][]raft.ID
+	requesters map[raft.ID][]requester
 	// dismissed has the servers whose removal on request has begun during their present connection.
 	dismissed map[raft.ID]bool
+}
+
+// requester is a member that has asked for a removal, with the leader's last index at that time.
+type requester struct {
+	id        raft.ID
+	lastIndex uint64
 }
 
 // removal is one call of Remove.
@@ -56,16 +62,24 @@ func (r *removals) requested(id raft.ID) bool {
 	return slices.ContainsFunc(r.calls, func(c *removal) bool { return c.id == id })
 }
 
-// refuse fails the calls of Remove that wait for the removal of server id, on this server and on the servers that sent
-// the request to this leader.
-func (r *removals) refuse(id raft.ID, t Transport, h wire.Header) {
+// refuseRemoval fails the calls of Remove that wait for the removal of server id, on this server and on the servers
+// that sent the request to this leader.
+//
+// A requester that is behind gets no refusal, and goes on asking. The refusal would wait behind its backlog, and
+// meanwhile the leader could grant one of its repeated requests.
+func (n *Node) refuseRemoval(id raft.ID) {
+	r := &n.membership.removals
 	for _, c := range r.calls {
 		if c.id == id && len(c.refused) == 0 {
 			c.refused <- struct{}{}
 		}
 	}
+	progress := n.core.Status().Progress
 	for _, to := range r.requesters[id] {
-		t.Send(to, wire.AppendRemoveRefused(nil, h, id))
+		hasCaughtUp := func(f raft.ProgressStatus) bool { return f.ID == to.id && f.Match >= to.lastIndex }
+		if slices.ContainsFunc(progress, hasCaughtUp) {
+			n.cfg.Transport.Send(to.id, wire.AppendRemoveRefused(nil, n.header(), id))
+		}
 	}
 	delete(r.requesters, id)
 }
@@ -75,8 +89,8 @@ func (r *removals) refuse(id raft.ID, t Transport, h wire.Header) {
 //
 // It fails with ErrWouldLoseQuorum, and changes nothing, unless a majority of the remaining voters answers the leader
 // and has caught up. It fails with ErrNotMember or ErrLastVoter only after a linearizable read, which can fail with
-// ErrNoLeader. Otherwise, without a leader it waits until ctx ends, and the server may then still be removed. It does
-// nothing if ctx has ended before the call.
+// ErrNoLeader. Otherwise it waits while there is no leader, and while this server is behind. If ctx ends meanwhile, the
+// server may still be removed. It does nothing if ctx has ended before the call.
 func (n *Node) Remove(ctx context.Context, id raft.ID) error {
 	if err := n.checkMembers(ctx, id, canBeRemoved); err != nil {
 		return err
@@ -146,27 +160,17 @@ func (n *Node) requestRemoval(from, id raft.ID) {
 			n.cfg.Transport.Send(v.Leader, wire.AppendRemove(nil, n.header(), id))
 		}
 	case conf.IsMember(from) && conf.IsMember(id):
-		m.policy.Remove(id, n.now(), v.CommitIndex, n.matchOf(from))
+		m.policy.Remove(id, n.now(), v.CommitIndex)
 		m.changes++
 		// Bound the map by clearing it. That is safe, because the members repeat their requests.
 		if m.requesters == nil || len(m.requesters) > raft.MaxMembers {
-			m.requesters = map[raft.ID][]raft.ID{}
+			m.requesters = map[raft.ID][]requester{}
 		}
-		if from != self && !slices.Contains(m.requesters[id], from) {
-			m.requesters[id] = append(m.requesters[id], from)
-		}
-	}
-}
-
-// matchOf returns the last entry that a member is known to share with this leader.
-func (n *Node) matchOf(id raft.ID) uint64 {
-	st := n.core.Status()
-	for _, follower := range st.Progress {
-		if follower.ID == id {
-			return follower.Match
+		isKnown := slices.ContainsFunc(m.requesters[id], func(r requester) bool { return r.id == from })
+		if from != self && !isKnown {
+			m.requesters[id] = append(m.requesters[id], requester{from, v.LastIndex})
 		}
 	}
-	return st.LastIndex // the member is the leader itself
 }
 
 // dismiss tells a member, and the others of conf, that this leader is removing it on request.

@@ -250,8 +250,8 @@ var scriptedMutants = []script{
 	{"server/internal/servertest.TestServerThatCrashesAsItFinishesJoiningStaysOut", []patch{
 		{"a joiner is forgotten too early", "node/remove.go", "return r.formerJoinID", "return 0"},
 	}},
-	{"server/internal/servertest.TestRemovalThatIsRefusedToALaggingCallerDoesNotHappen", []patch{
-		{"a refused removal happens later", "node/remove.go", "n.matchOf(from))", "v.CommitIndex)"},
+	{"server/internal/servertest.TestRemovalAtALaggingCallerHasATrueResult", []patch{
+		{"a refused removal happens later", "node/remove.go", " && f.Match >= to.lastIndex", ""},
 	}},
 	{"server/internal/servertest.TestEmptiedLogStartsNoEmptyCluster", []patch{
 		{"a snapshot is no sign of a lost log", "node/wal/length.go", "d.hasOnlySnapshot(d.identity.path)", "false"},

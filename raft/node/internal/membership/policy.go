@@ -38,8 +38,8 @@ type Policy struct {
 	// leaving has the moment at which each member's removal was first requested. After Decide, all are members. It has
 	// at most raft.MaxMembers entries.
 	leaving map[raft.ID]moment
-	// refused has the moment at which each removal was last refused. Policy.Remove deletes the old ones.
-	refused map[raft.ID]moment
+	// refused has the time at which each removal was last refused. Policy.Remove deletes the old ones.
+	refused map[raft.ID]time.Duration
 }
 
 // A moment is a time, with the leader's commitIndex at that time.
@@ -95,20 +95,14 @@ func (p *Policy) Admit(id raft.ID) {
 	p.joining[id] = true
 }
 
-// Remove records a request to remove a member, from a server that has stored the log up to senderMatch. Repeating a
-// request has no effect.
-//
-// A request that arrives just after a refusal is ignored, because its sender may not have received the refusal yet. The
-// refusal travels behind the earlier entries, so it stays in force while a sender that lacks them keeps asking.
-func (p *Policy) Remove(id raft.ID, now time.Duration, commitIndex, senderMatch uint64) {
+// Remove records a request to remove a member. Repeating a request has no effect. A request that arrives just after a
+// refusal is ignored, because its sender may not have received the refusal yet.
+func (p *Policy) Remove(id raft.ID, now time.Duration, commitIndex uint64) {
 	if p.leaving == nil {
-		p.leaving, p.refused = map[raft.ID]moment{}, map[raft.ID]moment{}
+		p.leaving, p.refused = map[raft.ID]moment{}, map[raft.ID]time.Duration{}
 	}
-	maps.DeleteFunc(p.refused, func(_ raft.ID, at moment) bool { return now-at.time >= responsiveWithin })
-	if at, refused := p.refused[id]; refused {
-		if senderMatch < at.committed {
-			p.refused[id] = moment{now, at.committed}
-		}
+	maps.DeleteFunc(p.refused, func(_ raft.ID, at time.Duration) bool { return now-at >= responsiveWithin })
+	if _, refused := p.refused[id]; refused {
 		return
 	}
 	if _, known := p.leaving[id]; !known && len(p.leaving) < raft.MaxMembers {
@@ -178,7 +172,7 @@ func (p *Policy) reviewRemovals(c *Cluster) (removed, refused []raft.ID) {
 		case c.majorityAnswered(voters, later(since, requested)):
 			removed, since = append(removed, id), later(since, requested)
 		case c.Now-requested.time >= p.RefuseAfter:
-			refused, p.refused[id] = append(refused, id), moment{c.Now, c.CommitIndex}
+			refused, p.refused[id] = append(refused, id), c.Now
 			delete(p.leaving, id)
 		}
 	}

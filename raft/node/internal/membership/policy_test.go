@@ -86,7 +86,7 @@ func TestDecide(t *testing.T) {
 			c.Connected[id] = true
 		}
 		for _, id := range test.leaving {
-			p.Remove(id, c.Now-growInterval, c.CommitIndex, c.CommitIndex)
+			p.Remove(id, c.Now-growInterval, c.CommitIndex)
 		}
 		d := p.Decide(c)
 		due := slices.Sorted(maps.Keys(d.Due))
@@ -128,7 +128,7 @@ func TestRemovalNeedsALiveMajorityOfTheRemainingVoters(t *testing.T) {
 		p, c := newPolicy(), newCluster([]raft.ID{1, 2, 3}, nil, silence{2: here, 3: here})
 		test.prepare(c)
 		for _, id := range test.remove {
-			p.Remove(id, c.Now-refuseAfter, c.CommitIndex, c.CommitIndex)
+			p.Remove(id, c.Now-refuseAfter, c.CommitIndex)
 		}
 		d := p.Decide(c)
 		want := without([]raft.ID{1, 2, 3}, without(test.remove, test.refused...)...)
@@ -136,7 +136,7 @@ func TestRemovalNeedsALiveMajorityOfTheRemainingVoters(t *testing.T) {
 			t.Errorf("%s: refused %v with voters %v, want %v with %v", name, d.Refused, d.Voters, test.refused, want)
 		}
 		for _, id := range d.Refused {
-			p.Remove(id, c.Now+RetryInterval, c.CommitIndex, c.CommitIndex)
+			p.Remove(id, c.Now+RetryInterval, c.CommitIndex)
 			if _, accepted := p.leaving[id]; accepted {
 				t.Errorf("%s: a request that crossed its refusal was accepted", name)
 			}
@@ -176,7 +176,7 @@ func randomCluster(r *rand.Rand) (*Policy, *Cluster) {
 		switch member := c.Configuration.IsMember(id); {
 		case r.IntN(8) > 0:
 		case member:
-			p.Remove(id, c.Now-time.Duration(1+r.IntN(3000))*time.Millisecond, c.CommitIndex, c.CommitIndex)
+			p.Remove(id, c.Now-time.Duration(1+r.IntN(3000))*time.Millisecond, c.CommitIndex)
 		default:
 			p.Admit(id)
 			c.Connected[id] = true

@@ -180,8 +180,8 @@ func TestRemovalBesideALaggingVoterIsRefused(t *testing.T) {
 	})
 }
 
-// The refusal waits behind the caller's backlog, while the caller goes on repeating its request.
-func TestRemovalThatIsRefusedToALaggingCallerDoesNotHappen(t *testing.T) {
+// A refusal would wait behind the caller's backlog, while the caller goes on repeating its request.
+func TestRemovalAtALaggingCallerHasATrueResult(t *testing.T) {
 	for _, ofLeader := range []bool{false, true} {
 		for wait := time.Duration(0); wait < 3*time.Second; wait += 500 * time.Millisecond {
 			t.Run(fmt.Sprint("ofLeader=", ofLeader, ", after ", wait), func(t *testing.T) {
@@ -192,19 +192,15 @@ func TestRemovalThatIsRefusedToALaggingCallerDoesNotHappen(t *testing.T) {
 					if !ofLeader {
 						target = without(without(c.servers, slow), target)[0]
 					}
+					target.leaving = true
 					ctx, cancel := context.WithTimeout(c.t.Context(), removalLimit)
 					defer cancel()
-					if err := slow.Remove(ctx, target.id); !errors.Is(err, node.ErrWouldLoseQuorum) {
-						c.fail("Remove has returned %v", err)
-					}
-					c.settle()
+					err := slow.Remove(ctx, target.id)
+					c.heal()
 					c.run(noticeLimit)
-					if !c.isMember(target) {
-						c.fail("server %d was removed after the refusal", target.id)
-					}
-					target.leaving = true
-					if err := c.checkRemoval(slow, target, false); err != nil {
-						c.fail("after the catch-up, Remove has returned %v", err)
+					isMember := c.isMember(target)
+					if isMember && !errors.Is(err, node.ErrWouldLoseQuorum) || !isMember && err != nil {
+						c.fail("Remove has returned %v, and server %d is a member: %v", err, target.id, isMember)
 					}
 				})
 			})
