@@ -15,8 +15,9 @@ import (
 // A backlog takes half a minute over a slow link, unless a snapshot replaces it.
 const backlogCommands, backlogCommandBytes = 100, 6000
 
-// removalLimit is how long Remove may take, and then the removed server to stop. Both can wait for a slow link.
-const removalLimit = time.Minute
+// removalLimit is how long Remove may take, and then the removed server to stop. Both can wait for a slow link,
+// over which an empty server gets the backlogs of up to three episodes.
+const removalLimit = 3 * time.Minute
 
 // removeDuringCatchUp lets one server catch up slowly, and asks any server to remove any server.
 func (c *cluster) removeDuringCatchUp() {
