@@ -332,11 +332,11 @@ func TestServerThatCrashesAsItFinishesJoiningStaysOut(t *testing.T) {
 	}
 }
 
-// Nothing from the leader that admits and removes the server arrives, so the next leader has to tell it. In about 19 of
-// 20 rounds, it has not learned a term by then, and its directory still counts as empty.
+// Nothing from the leader that admits and removes the server arrives, so the next leader has to tell it. In most
+// rounds, it has not learned a term by then, and its directory still counts as empty.
 func TestServerThatIsRemovedBeforeItHearsALeaderStaysOut(t *testing.T) {
-	script(t, 3, func(c *cluster) {
-		for range 5 {
+	for range 20 {
+		script(t, 3, func(c *cluster) {
 			leader, s := c.leader(), c.add(true)
 			c.start(s)
 			for s.Status().Cluster == 0 || !s.says(fmt.Sprint("connected [server ", uint64(leader.id))) {
@@ -349,8 +349,8 @@ func TestServerThatIsRemovedBeforeItHearsALeaderStaysOut(t *testing.T) {
 				c.fail("Remove has returned %v", err)
 			}
 			c.restartRemoved(s)
-		}
-	})
+		})
+	}
 }
 
 // restartRemoved starts a removed server with its usual command, as a supervisor does.
