@@ -35,11 +35,12 @@ func TestLessonInRealTabs(t *testing.T) {
 		})()`, wants))
 	}
 	// The lesson isolates the leader, which does not notice. On a busy computer, another tab may take over at any time
-	// before that. The lesson then goes back, so press whichever button it offers.
+	// before that. The lesson then goes back, so press either of these two buttons. The page was hidden, so it may
+	// still show that of the first step, which would open a fourth tab.
 	waitTrue(t, teacher, "this tab to be an isolated leader", gatherTimeout, `(() => {
 		if (document.querySelectorAll("tabraft-lesson li[data-done]").length === 3) return true;
 		const button = document.querySelector("tabraft-lesson button.primary"), label = button.textContent;
-		if (label === "Lead" || label !== window.e2ePressed) button.click();
+		if (label === "Lead" || label.startsWith("Cut off") && label !== window.e2ePressed) button.click();
 		window.e2ePressed = label;
 		return label;
 	})()`)
