@@ -56,13 +56,11 @@ const (
 	EntryNoop
 	// EntryConfiguration carries a Configuration (section 6).
 	EntryConfiguration
-	// EntryUpgrade carries the version of the commands that may follow, as one byte. Programs that
-	// are older than this kind refuse the entry. So they never apply commands that they would
-	// misread.
+	// EntryUpgrade carries the version of the commands that may follow, as one byte. A program that
+	// lacks that version stops at the entry, so it never applies commands that it would misread.
 	EntryUpgrade
 	// EntrySession carries a command with its number in a client session, so that a duplicate can be
-	// recognized (dissertation, 6.3). The driver defines the encoding. Programs that are older than this
-	// kind refuse the entry.
+	// recognized (dissertation, 6.3). The driver defines the encoding.
 	EntrySession
 )
 
@@ -195,7 +193,6 @@ type Snapshot struct {
 	// Data is the state machine's state after it applied Index.
 	Data []byte
 	// External is set if Data only identifies the state, which the driver stores and transfers itself.
-	// Programs that are older than this field refuse such a snapshot.
 	External bool
 }
 

@@ -62,7 +62,7 @@ func (r *modelRoom) violation(a, b *device) string {
 	switch {
 	case verdict == Join && a.log.losesWrite(b.log):
 		return "1: a write is lost"
-	// Without By, two choices against one history look the same. upgrade.md asks to reload older pages.
+	// Without By, two choices against one history look the same.
 	case verdict == Join && a.log.losesChoice(b.log) && !r.devices[0].dropsBy:
 		return "1: a choice or a restore is undone"
 	case verdict == Ignore || r.verdict(b, a) != complement[verdict]:

@@ -49,7 +49,7 @@ type history struct {
 type device struct {
 	history
 	archives []history
-	// dropsBy is set for a device of an older version, which loses Discard.By whenever it writes a record.
+	// dropsBy is set for a device whose records lack Discard.By, as those of some stored rooms do.
 	dropsBy bool
 }
 

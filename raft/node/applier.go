@@ -33,7 +33,7 @@ func Replay(storage Storage, store SnapshotStore, machine StateMachine) (ReadRes
 	if st.Snapshot == nil && len(st.Entries) == 0 {
 		st.Snapshot = survivingSnapshot(store)
 	}
-	a := applier{machine: machine}
+	a := applier{machine: machine, sessions: sessionTable{}}
 	if a.disk, err = scratchDatabase(machine); err != nil {
 		return ReadResult{}, err
 	}
@@ -141,9 +141,6 @@ func (a *applier) advance(o *outcome) (command []byte, err error) {
 	case raft.EntryUpgrade:
 		err = upgrade(a.machine, e)
 	case raft.EntrySession:
-		if a.sessions == nil {
-			a.sessions = sessionTable{}
-		}
 		if o.server, o.stamp, command = cutStamp(e.Data); o.stamp.Session != 0 {
 			o.verdict = a.sessions.admit(o.server, o.stamp)
 			o.hasResult = o.verdict == executed
@@ -204,7 +201,7 @@ func (a *applier) loadState(p *pendingRestore, quit <-chan struct{}) (err error)
 			return unreadableSnapshotError(p.ref, r.err) // even if the state machine accepted the damaged data
 		}
 	} else {
-		a.sessions, err = nil, a.machine.Restore(p.Data)
+		a.sessions, err = sessionTable{}, a.machine.Restore(p.Data)
 	}
 	if err != nil {
 		return fmt.Errorf("restoring the snapshot up to entry %d: %w", p.Index, err)

@@ -107,7 +107,7 @@ type checkpoint struct {
 	// logBytes is about how many bytes of entries were applied after the snapshot up to snapshotIndex. It lets a server
 	// compact its log on time, although it does not read the applied entries at a start.
 	snapshotIndex, logBytes uint64
-	hasSessions             uint64 // 1 unless sessions is nil
+	hasSessions             uint64 // written as 1; where it is 0, the table is empty
 	sessions                sessionTable
 }
 
@@ -119,10 +119,7 @@ func (c *checkpoint) numbers() []*uint64 {
 }
 
 func (c checkpoint) encode() (b []byte) {
-	c.version = checkpointVersion
-	if c.sessions != nil {
-		c.hasSessions = 1
-	}
+	c.version, c.hasSessions = checkpointVersion, 1
 	for _, number := range c.numbers() {
 		b = binary.AppendUvarint(b, *number)
 	}
@@ -142,9 +139,7 @@ func decodeCheckpoint(b []byte) (c checkpoint, err error) {
 	if r.failed || c.version != checkpointVersion {
 		return c, errBadCheckpoint
 	}
-	if c.hasSessions == 1 {
-		c.sessions, err = decodeSessionTable(r.rest)
-	}
+	c.sessions, err = decodeSessionTable(r.rest)
 	return c, err
 }
 

@@ -24,6 +24,7 @@
 //	shed.go        refusing commands that would miss their deadline
 //	recovery.go    evidence of lost data; report.go exchanges the storage reports, and package recovery reads them
 //	rivals.go      servers with another history, or with a member's id
+//	protocol.go    servers of releases that cannot run beside this one
 //	bootstrap.go   how an empty server finds its cluster, or bootstraps one
 //	upgrade.go     switching to a newer version of commands
 //	executor.go    the interface to the state machine, which Start runs in the event loop

@@ -30,7 +30,7 @@ const (
 // isStreamer reports whether the state machine is a Streamer, whose snapshots can be taken at any time and size.
 func (w *worker) isStreamer() bool {
 	_, ok := w.machine.(Streamer)
-	return ok && w.sessionsSeen
+	return ok
 }
 
 // noteStep counts the bytes of applied entries, and records an index as a possible eviction point after every evictStep
@@ -62,8 +62,7 @@ func (w *worker) evict(now time.Duration) {
 	}
 }
 
-// tailLoader is a Storage that can leave the older entries of a long log on the disk: see wal.Log.LoadTail. Entries
-// stay on the disk only if the log has sessions or an external snapshot.
+// tailLoader is a Storage that can leave the older entries of a long log on the disk: see wal.Log.LoadTail.
 type tailLoader interface {
 	LoadTail() (st raft.Stored, readEvicted func() ([]raft.Entry, error), err error)
 }
@@ -82,7 +81,7 @@ func (w *worker) loadLog(storage Storage) (st raft.Stored, err error) {
 		return storage.Load()
 	}
 	if st, w.readEvicted, err = loadTail(storage); st.Evicted != nil {
-		w.evicted, w.sessionsSeen = st.Evicted.Index, true
+		w.evicted = st.Evicted.Index
 	}
 	return st, err
 }

@@ -26,7 +26,7 @@ func (n *Node) handleFrame(now time.Duration, peer raft.ID, b []byte) {
 		n.handleReport(now, &f)
 		return
 	}
-	if n.diverged(peer) {
+	if n.diverged(peer) || n.isIncompatible(peer) {
 		return
 	}
 	switch f.Kind {

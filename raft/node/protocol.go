@@ -1,22 +1,25 @@
 package node
 
 import (
-	"errors"
+	"fmt"
 
 	"tabraft/raft"
 	"tabraft/raft/internal/recovery"
+	"tabraft/raft/wire"
 )
 
-// protocol.go: tracks which servers understand sessions and external snapshots. Each server announces its protocol
-// version in its storage reports (Node.StorageReport), where older programs ignore it.
+// protocol.go: refuses the servers of releases that cannot run beside this one. Each server announces its protocol in
+// its storage reports.
 
-// sessionProtocol is the protocol version of a server that understands raft.EntrySession and raft.Snapshot.External.
-// Older servers announce no version.
-const sessionProtocol = 2
+// checkProtocol returns an error that names the peer, if this server must refuse it.
+func checkProtocol(peer raft.ID, protocol int) error {
+	if err := wire.CheckProtocol(recovery.Protocol, protocol); err != nil {
+		return fmt.Errorf("server %d is refused, because %w", peer, err)
+	}
+	return nil
+}
 
-var errNotConcurrent = errors.New("this cluster needs package server or node.StartConcurrent")
-
-// noteProtocol records the protocol version that a peer has announced. It is kept after the peer has disconnected.
+// noteProtocol records the protocol that a peer has announced.
 func (n *Node) noteProtocol(peer raft.ID, protocol int) {
 	if n.protocols == nil || len(n.protocols) >= recovery.MaxServers {
 		n.protocols = map[raft.ID]int{}
@@ -24,15 +27,16 @@ func (n *Node) noteProtocol(peer raft.ID, protocol int) {
 	n.protocols[peer] = protocol
 }
 
-// outdatedMembers returns the members that have announced an older protocol than this server's. In a cluster that has
-// commands but no sessions, a member that has announced nothing counts as old, too.
+// isIncompatible reports whether the frames of a peer must be ignored because of its protocol.
+func (n *Node) isIncompatible(peer raft.ID) bool {
+	protocol, heard := n.protocols[peer]
+	return heard && wire.CheckProtocol(recovery.Protocol, protocol) != nil
+}
+
+// outdatedMembers returns the members that last announced an older protocol than this server's.
 func (n *Node) outdatedMembers() (old []raft.ID) {
-	presumedOld := n.executor.hasOnlyPlainCommands()
 	for _, id := range n.core.Configuration().Members() {
-		protocol, heard := n.protocols[id]
-		announcedOld := heard && protocol < n.protocol
-		announcedNothing := !heard && id != n.cfg.ID
-		if announcedOld || announcedNothing && presumedOld {
+		if protocol, heard := n.protocols[id]; heard && protocol < recovery.Protocol {
 			old = append(old, id)
 		}
 	}

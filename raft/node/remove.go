@@ -16,7 +16,7 @@ import (
 // configuration, or the leader refuses.
 //
 // A configuration does not say why it omits a server, and its format is fixed. So the leader passes the request on to
-// that server, ahead of the configuration. Older versions ignore that frame.
+// that server, ahead of the configuration.
 //
 // A server that is still catching up keeps asking to join until that frame reaches it, which can take long on a slow
 // link. So the other members get the frame too, and none of them admits the server again over the same connection. With

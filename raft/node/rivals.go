@@ -108,6 +108,12 @@ func (n *Node) foreignServers() map[raft.ID]uint64 {
 
 // screen decides whether a server may be connected. A rival is refused, so that it cannot take a member's connection.
 func (n *Node) screen(now time.Duration, from recovery.Peer, report *recovery.Report) (displaces bool, err error) {
+	if err := checkProtocol(from.ID, report.Protocol); err != nil {
+		if !n.peers[from.ID] { // otherwise a compatible server is connected under this id
+			n.noteProtocol(from.ID, report.Protocol)
+		}
+		return false, err
+	}
 	r := &n.recovery
 	listed := slices.Contains(r.listed, from.ID)
 	if n.ofOtherCluster(report) || n.contradicts(report) {
@@ -149,7 +155,7 @@ func (i internalNode) Attach(servers []raft.ID) {
 }
 
 func (i internalNode) Screen(from recovery.Peer, text string) (displaces bool, err error) {
-	report, err := recovery.DecodeReport(text)
+	report, err := recovery.DecodeReport(from.ID, text)
 	if err != nil {
 		return false, err
 	}

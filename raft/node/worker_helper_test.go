@@ -139,7 +139,7 @@ type workerCluster struct {
 	stream bool
 	pause  time.Duration
 	delays map[raft.ID]time.Duration
-	old    map[raft.ID]bool // the servers that use Start instead
+	inline map[raft.ID]bool // the servers that use Start instead
 
 	restoreTime time.Duration
 }
@@ -154,7 +154,7 @@ func withWorkers(t *testing.T, test func(t *testing.T, c *workerCluster)) {
 			if c.stream {
 				cfg.Machine = streamingMachine{machine}
 			}
-			if c.old[cfg.ID] {
+			if c.inline[cfg.ID] {
 				return Start(cfg)
 			}
 			if c.stores[cfg.ID] == nil {

@@ -28,6 +28,7 @@ func (s *Server) ServeMetrics(w http.ResponseWriter, _ *http.Request) {
 	write("tabraft_has_leader", "1 if this server knows a leader.", number(isUp && st.Leader != raft.None))
 	write("tabraft_term", "Raft's term. It rises with each election.", st.Term)
 	write("tabraft_voters", "Servers that vote.", len(st.Configuration.Voters))
+	write("tabraft_outdated_servers", "Members that run an older tabraft.", len(st.Outdated))
 	write("tabraft_log_index", "The last log entry here.", st.LastIndex)
 	write("tabraft_commit_index", "The last committed log entry, as far as this server knows.", st.CommitIndex)
 	write("tabraft_applied_index", "The last log entry that the state machine has applied.", st.LastApplied)

@@ -3,7 +3,7 @@
 // each value.
 //
 // Read frame.go and reader.go first, then raft.go and propose.go for the messages, and save.go and order.go for the
-// stored state.
+// stored state. protocol.go decides which releases may exchange frames.
 //
 // # Notation
 //

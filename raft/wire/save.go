@@ -10,7 +10,7 @@ import (
 )
 
 // SaveVersion is the newest version of the save format, the first byte of each save. A save has the lowest
-// version that can express it, so that older servers read as much as they understand.
+// version that can express it, because each value has one encoding.
 const (
 	SaveVersion    = 5 // the save has an external snapshot
 	sessionVersion = 4 // the save has a raft.EntrySession

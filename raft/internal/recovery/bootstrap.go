@@ -51,7 +51,7 @@ type Decision struct {
 
 // unused reports whether the sender of a report has stored the first save and nothing else.
 func (b *Bootstrap) unused(r *Report) bool {
-	return r.Cluster != 0 && r.Log != nil && r.Log.Term == b.First.Term && r.Log.LastTerm == b.First.Last.Term &&
+	return r.Cluster != 0 && r.Log.Term == b.First.Term && r.Log.LastTerm == b.First.Last.Term &&
 		r.Log.LastIndex == b.First.Last.Index && slices.Equal(r.Log.Voters, b.First.Configuration.Voters)
 }
 

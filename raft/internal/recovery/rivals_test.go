@@ -20,7 +20,7 @@ func member(id raft.ID, connected ...raft.ID) (*Rivals, Self) {
 func serving(voters ...raft.ID) *Log { return &Log{LastIndex: 9, Voters: voters, Follows: true} }
 
 func reportOf(r *Rivals) *Report {
-	return &Report{Cluster: 7, Successor: r.History.Successor, Overruled: r.History.Overruled}
+	return &Report{Cluster: 7, Log: &Log{}, Successor: r.History.Successor, Overruled: r.History.Overruled}
 }
 
 // successors returns the reports of successors that serve.
@@ -79,7 +79,7 @@ func TestOutvotedServerStopsOnlyUntilItsNextStart(t *testing.T) {
 	drill := successors(t)["restore"]
 	drill.Log.Follows = false
 	r, self := member(1)
-	r.Meet(self, Rival{ID: 2, Report: &Report{Cluster: 9}, HoldsPlace: true})
+	r.Meet(self, Rival{ID: 2, Report: &Report{Cluster: 9, Log: &Log{LastIndex: 1}}, HoldsPlace: true})
 	r.Meet(self, Rival{ID: 3, Report: drill, HoldsPlace: true})
 	if r.Superseded() {
 		t.Error("two different histories count as a quorum")
@@ -106,7 +106,7 @@ func TestMembersPassOnASuccessor(t *testing.T) {
 	} {
 		r, self := member(1, c.connected)
 		r.History = &c.own
-		r.Learn(self, c.from, &Report{Cluster: 7, Successor: &Successor{8, c.place}})
+		r.Learn(self, c.from, &Report{Cluster: 7, Log: &Log{}, Successor: &Successor{8, c.place}})
 		if r.Superseded() != (name == "") {
 			t.Errorf("a successor %s: stops: %t", name, r.Superseded())
 		}

@@ -4,8 +4,8 @@
 // connection ends, so it is enough that one of two servers knows the other's address. Package server sets all this up
 // in one call.
 //
-// A connection ends after the hellos if the peer has another history, or if the cluster has admitted another machine
-// under its id.
+// A connection ends after the hellos if the peer has another history, if the cluster has admitted another machine
+// under its id, or if its release cannot run beside this one.
 //
 // # Trust
 //

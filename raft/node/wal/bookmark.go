@@ -22,9 +22,9 @@ import (
 // goroutine reads the log behind its writer, as Open would, and regularly stores the result so far in the file
 // "bookmark". The next start continues from there. The file is JSON, followed by its crc.
 //
-// A bookmark is only a shortcut, so it is written without a sync, and older programs ignore it. A start reads the whole
-// log if the bookmark is damaged or does not match the log, or if the directory may be a copy. Damage before the
-// bookmark is found when those entries are needed, as it is for a snapshot.
+// A bookmark is only a shortcut, so it is written without a sync. A start reads the whole log if the bookmark is
+// damaged or does not match the log, or if the directory may be a copy. Damage before the bookmark is found when those
+// entries are needed, as it is for a snapshot.
 
 const (
 	bookmarkName = "bookmark"

@@ -6,8 +6,8 @@ import (
 	"tabraft/raft/node"
 )
 
-// recovery.go: stores a node.Recovery. It is an item of the same kind as Meta, with other JSON fields, so older
-// programs skip it. Replaying an item changes only the fields that the item contains.
+// recovery.go: stores a node.Recovery. It is an item of the same kind as Meta, with other JSON fields.
+// Replaying an item changes only the fields that the item contains.
 
 var _ node.RecoveryStorage = (*Log)(nil)
 

@@ -57,9 +57,7 @@ type eviction struct {
 // snapshot.
 func (e *eviction) inEffect(st *raft.Stored) bool { return e.last != nil && st.Snapshot == e.last }
 
-// step is called after each record, and evicts the committed entries before the tail. The last committed entry stays. A
-// log without sessions or an external snapshot is never evicted, because its cluster may have an older server, which
-// cannot receive an arbitrarily large snapshot in place of the evicted entries.
+// step is called after each record, and evicts the committed entries before the tail. The last committed entry stays.
 func (e *eviction) step(st *raft.Stored, recordSize int) error {
 	if e.unchecked += recordSize; e.unchecked < evictStep {
 		return nil
@@ -68,7 +66,7 @@ func (e *eviction) step(st *raft.Stored, recordSize int) error {
 	return e.evictAllBut(st, tailBytes)
 }
 
-// evictAllBut evicts the committed entries before a tail of the given number of bytes, if step allows it.
+// evictAllBut evicts the committed entries before a tail of the given number of bytes.
 func (e *eviction) evictAllBut(st *raft.Stored, tail int) error {
 	count := len(st.Entries)
 	for kept := 0; count > 0 && (kept < tail || st.Entries[count-1].Index >= st.HardState.Commit); count-- {
@@ -78,10 +76,6 @@ func (e *eviction) evictAllBut(st *raft.Stored, tail int) error {
 		return nil
 	}
 	if !e.inEffect(st) {
-		isSession := func(e raft.Entry) bool { return e.Kind == raft.EntrySession }
-		if (st.Snapshot == nil || !st.Snapshot.External) && !slices.ContainsFunc(st.Entries[:count], isSession) {
-			return nil
-		}
 		e.snapshot = st.Snapshot
 	}
 	err := evict(st, count)

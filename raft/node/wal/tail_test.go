@@ -110,16 +110,6 @@ func liveBytes() int64 {
 	return int64(m.HeapAlloc)
 }
 
-func TestLogThatOlderServersMayNeedIsNotEvicted(t *testing.T) {
-	path := t.TempDir()
-	want := writeLongLog(t, path, raft.EntryCommand, 1)
-	log, closeAll := openTestDir(t, path)
-	defer closeAll()
-	if st, _, err := log.LoadTail(); err != nil || st.Evicted != nil || len(st.Entries) != len(want.Entries) {
-		t.Errorf("%d of %d entries: %v", len(st.Entries), len(want.Entries), err)
-	}
-}
-
 // counterMachine is a node.Streamer that counts commands, and checks that they come in the order of writeLongLog.
 type counterMachine struct {
 	t       *testing.T
