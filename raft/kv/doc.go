@@ -26,8 +26,7 @@
 //
 // An Append adds a value to a log within the map, in the order of the Raft log: see append.go.
 //
-// Older programs do not know Update, End and Append. So a cluster accepts these commands only after an upgrade entry,
-// which older programs refuse: see version.go. Map.VersionFor returns the version that a command needs.
+// A cluster accepts Update, End and Append only after an upgrade entry: see version.go.
 //
 // # Formats
 //

@@ -203,7 +203,9 @@ func randomCalls(t *testing.T, w *world) {
 	intN := func(n int) int { return int(w.nextRandom() >> 1 % uint64(n)) }
 	w.settings.RemoveAfterMs = 0
 	servers := []*testServer{w.startFirst(), w.join()}
-	w.version = uint8(2 + intN(3))
+	if intN(2) == 0 {
+		w.changeDigest = func(d *digest) { d.Version-- }
+	}
 	servers = append(servers, w.join())
 	w.awaitVoters(servers...)
 	page := servers[intN(2)]

@@ -100,7 +100,7 @@ func (q *commandQueue) drain() {
 			q.failFirst(nodeFailure(node.ErrNoLeader))
 			continue
 		}
-		version := q.inc.machine.VersionFor(&c.Command)
+		version := c.Op.NeededVersion()
 		needsUpgrade := version > q.inc.machine.Version()
 		if !needsUpgrade && !q.conflicts(c) {
 			q.startFirst()

@@ -13,6 +13,7 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/lineage"
 	"tabraft/raft/node"
+	"tabraft/raft/wire"
 	"tabraft/wasm/tab/view"
 )
 
@@ -62,26 +63,26 @@ const (
 // followed by JSON.
 type digest struct {
 	summary
+	Protocol      int     `json:"protocol"` // see protocol.go
 	Lesson        *lesson `json:"lesson"`
 	StorageReport string  `json:"traces"`
-	// Name is the display name that a user gave to the server, if any. Older versions omit and ignore it.
+	// Name is the display name that a user gave to the server, if any.
 	Name string `json:"name,omitempty"`
-	// Connected is the number of connected servers. Older versions omit it.
+	// Connected is the number of connected servers, and at least 1, which servers of protocol 1 expect.
 	Connected int `json:"connected,omitempty"`
-	// Election describes the last election that the server witnessed, but only if the server won it. Older versions
-	// omit it.
+	// Election describes the last election that the server witnessed, but only if the server won it.
 	Election *view.Election `json:"election,omitempty"`
-	// Device is the server's Config.Device, and Leaving is set after Resign. Older versions omit both.
+	// Device is the server's Config.Device, and Leaving is set after Resign.
 	Device  raft.ID `json:"device,omitempty"`
 	Leaving bool    `json:"leaving,omitempty"`
 	// Cluster is the ID of the server's cluster. History is set while a server of another cluster is connected, and
-	// Configuration, in hex, while no leader is known. Older versions omit all three.
+	// Configuration, in hex, while no leader is known.
 	Cluster       uint64          `json:"cluster,omitempty"`
 	History       *lineage.Record `json:"history,omitempty"`
 	Configuration string          `json:"configuration,omitempty"`
-	// CountsChoices is set with History, by the versions in which a choice counts as a write.
+	// CountsChoices is set with History. Servers of protocol 1 expect it.
 	CountsChoices bool `json:"countsChoices,omitempty"`
-	// Activity is the server's step toward a quiet room. Older versions omit it.
+	// Activity is the server's step toward a quiet room.
 	Activity activity `json:"activity,omitempty"`
 }
 
@@ -89,7 +90,7 @@ type digest struct {
 type summary struct {
 	view.Standing
 	LastTerm uint64 `json:"lastTerm"` // term of the log's last entry
-	Version  uint8  `json:"version"`  // the newest command version that the server supports; 0 from older programs
+	Version  uint8  `json:"version"`  // the newest command version that the server supports
 }
 
 func (s summary) last() raft.Position { return raft.Position{Term: s.LastTerm, Index: s.LastIndex} }
@@ -236,7 +237,7 @@ func (t *telemetry) report() {
 	}
 }
 
-// receive decodes and records another server's digest.
+// receive decodes and records another server's digest, unless that server must be refused: see wire.CheckProtocol.
 func (t *telemetry) receive(from raft.ID, frame []byte) (d digest, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -244,6 +245,9 @@ func (t *telemetry) receive(from raft.ID, frame []byte) (d digest, err error) {
 	if k != nil && bytes.Equal(frame, k.frame) { // the common case in an idle room
 		d = k.digest
 	} else if err := json.Unmarshal(frame[1:], &d); err != nil {
+		return d, err
+	}
+	if err := wire.CheckProtocol(roomProtocol, d.protocol()); err != nil {
 		return d, err
 	}
 	t.record(from, d).frame = frame

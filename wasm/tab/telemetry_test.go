@@ -228,7 +228,7 @@ func TestTelemetryClosed(t *testing.T) {
 func TestTelemetryReceives(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, tl *telemetrySource) {
 		const id = raft.ID(2)
-		var first, next digest
+		first, next := digest{Protocol: roomProtocol}, digest{Protocol: roomProtocol}
 		first.LastApplied, next.LastApplied = 100, 1100
 		tl.run(time.Second)
 		tl.receive(id, first.frame())
@@ -257,7 +257,8 @@ func TestOthersLearnGivenName(t *testing.T) {
 		const id = raft.ID(7)
 		own := view.Name(id)
 		for _, name := range []string{"Zoë", "Ann", ""} {
-			if _, err := tl.receive(id, digest{Name: name}.frame()); err != nil || view.Name(id) != cmp.Or(name, own) {
+			frame := digest{Protocol: roomProtocol, Name: name}.frame()
+			if _, err := tl.receive(id, frame); err != nil || view.Name(id) != cmp.Or(name, own) {
 				t.Errorf("%q is called %q (%v)", name, view.Name(id), err)
 			}
 		}
@@ -337,7 +338,8 @@ func TestForgedDigestsChangeNothing(t *testing.T) {
 		r, _ := s.current()
 		r.telemetry.close()
 		forged := digest{summary: summary{Standing: view.Standing{Role: "leader", Term: 1 << 40, Leader: s.id,
-			VotedFor: s.id, LastIndex: 1 << 50, CommitIndex: 1 << 50}}}
+			VotedFor: s.id, LastIndex: 1 << 50, CommitIndex: 1 << 50}}, Protocol: roomProtocol,
+			StorageReport: r.node.StorageReport(raft.None)}
 		r.mesh.Send(leader.id, forged.frame())
 		r.mesh.Send(leader.id, []byte{frameDigest, 1, 2, 3})
 		w.await("the forged digest to be shown, and the damaged one refused", func() bool {

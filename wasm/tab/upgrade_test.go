@@ -6,31 +6,39 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"tabraft/raft/kv"
 	"tabraft/wasm/tab/view"
 )
 
-// While a version 2 page is connected, ephemeral keys work, but Append fails because it needs a later version.
-func TestRoomIsUpgradedOnlyAsFarAsACommandNeeds(t *testing.T) {
+// While a page that lacks a command is connected, that command fails, and all others work. Once the page has left, all
+// commands work, and such pages are no longer admitted.
+func TestNewCommandWaitsForPagesThatLackIt(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		creator, second := w.startFirst(), w.join()
-		w.version = 2
+		w.changeDigest = func(d *digest) { d.Version-- }
 		old := w.join()
 		w.awaitVoters(creator, second, old)
-		second.must(putEphemeral("here", "yes"))
-		if v := second.Map().Version(); v != 2 {
-			t.Errorf("an Update has upgraded the room to version %d", v)
-		}
 		action := kv.Command{Op: kv.Append, Key: "log", Value: "a"}
 		r := w.awaitReply(second.submit(action))
 		if r.err == nil || r.err.Code != CodeOutdated || !strings.Contains(r.err.Message, view.Name(old.id)) {
 			t.Errorf("%+v", r)
 		}
-		old.must(putEphemeral("old", "yes"))
+		old.must(put("a", "1"))
+		second.must(kv.Command{Op: kv.CAS, Key: "a", Old: "1", Value: "2"})
 		old.Leave()
 		if n := second.must(action).Value; n == nil || *n != "1" {
 			t.Errorf("the first value that is appended has the number %v", n)
+		}
+
+		late := w.join()
+		time.Sleep(10 * time.Second)
+		if s := late.State(); s.Role != view.RoleJoining || len(creator.State().Members) > 3 {
+			t.Errorf("the old page is %s", s.Role)
+		}
+		if refused := creator.State().Refused + second.State().Refused; refused == "" {
+			t.Error("nobody says why it is not admitted")
 		}
 	})
 }

@@ -30,10 +30,8 @@ const (
 	pollInterval   = 10 * time.Millisecond
 	maxPolls       = 100
 	maxLockedPolls = 500
-	// One of these and a server's ID begin the names of its locks. Older versions do not call lockServer, but most
-	// hold a lock for each running incarnation (www/src/client/incarnations.ts).
-	serverLock      = "tabraft/server/"
-	incarnationLock = "tabraft/run/"
+	// serverLock and a server's ID form the name of its lock.
+	serverLock = "tabraft/server/"
 )
 
 // claims tracks which tab runs which server.
@@ -108,15 +106,7 @@ func isAnyLocked(servers []Server) bool {
 	if !ok {
 		return true
 	}
-	for _, s := range servers {
-		isIts := func(name string) bool {
-			return name == serverLock+s.ID.String() || strings.HasPrefix(name, incarnationLock+s.ID.String())
-		}
-		if slices.ContainsFunc(held, isIts) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(servers, func(s Server) bool { return slices.Contains(held, serverLock+s.ID.String()) })
 }
 
 // claim tells the other tabs that this tab has taken a server.

@@ -49,15 +49,6 @@ func TestSlowTabKeepsItsServer(t *testing.T) {
 	}
 }
 
-func TestOlderTabKeepsItsServerWhileItRuns(t *testing.T) {
-	older, d := inIndexedDB(t)
-	take(t, older, id).(*records).unlock()
-	defer acquireLock(incarnationLock+id.String()+"0123", "exclusive")()
-	if got := choose(t, d); got != raft.None {
-		t.Errorf("a new tab has taken %v", got)
-	}
-}
-
 func TestSuspendedTabDoesNotKeepItsServer(t *testing.T) {
 	suspended, d := inIndexedDB(t)
 	take(t, suspended, id)

@@ -52,8 +52,8 @@ const (
 	signalProof     = "proof"
 )
 
-// offers reports whether this server makes the offers to a peer. Tabs offer to native servers, because older native
-// servers need 1 s instead of 0.2 s to connect when they make the offer.
+// offers reports whether this server makes the offers to a peer. Both sides must apply the same rule, so a change
+// needs a new protocol.
 func (m *Mesh) offers(p *peer) bool {
 	if m.cfg.Self.Kind != p.Kind {
 		return m.cfg.Self.Kind == signaling.KindTab

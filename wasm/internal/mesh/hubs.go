@@ -13,8 +13,7 @@ import (
 // large room two servers connect only if one of them is a hub, which with five hubs makes 305 pairs.
 //
 // Servers may disagree about the hubs. Each dials the peers that it needs, and accepts all offers and requests. So
-// hubs reach a new server that does not know them yet, and older versions still get a full mesh. A connection that is
-// no longer needed stays until it fails.
+// hubs reach a new server that does not know them yet. A connection that is no longer needed stays until it fails.
 //
 // A hub that sets up sixty connections at once has no time left for Raft, so it limits its concurrent dials.
 

@@ -48,7 +48,7 @@ type liveness struct {
 	lastProgress time.Duration // when a Frame or Progress event was last emitted
 	silentSince  time.Duration // when the first frame after lastReceived was sent
 
-	lastPing    uint32 // the number of the latest ping, without version2Bit
+	lastPing    uint32 // the number of the latest ping, without pingBit
 	lastPingAt  time.Duration
 	outstanding []outstandingPing // oldest first
 
@@ -67,7 +67,7 @@ type outstandingPing struct {
 // earlier deadline is pending, it stays in force.
 func (v *liveness) onPing(now, timeout time.Duration, sent uint64) (number uint32) {
 	*v.counter++
-	v.lastPing, v.lastPingAt = *v.counter&^version2Bit, now
+	v.lastPing, v.lastPingAt = *v.counter&^pingBit, now
 	v.outstanding = append(v.outstanding, outstandingPing{v.lastPing, now, sent})
 	if !v.waiting() {
 		v.waitingSince = now
@@ -82,7 +82,7 @@ func (v *liveness) onPing(now, timeout time.Duration, sent uint64) (number uint3
 // round trip took much longer than usual.
 func (v *liveness) onPong(now time.Duration, number uint32) (sent uint64, congested, ok bool) {
 	// Ping numbers wrap around, so the comparison is modular.
-	if (number-v.awaited)&^version2Bit <= (v.lastPing-v.awaited)&^version2Bit {
+	if (number-v.awaited)&^pingBit <= (v.lastPing-v.awaited)&^pingBit {
 		v.deadline = 0
 	}
 	i := slices.IndexFunc(v.outstanding, func(p outstandingPing) bool { return p.number == number })

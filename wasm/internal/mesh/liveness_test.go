@@ -11,7 +11,7 @@ const (
 )
 
 func TestOnlyAPongForTheAwaitedPingClearsTheDeadline(t *testing.T) {
-	for _, counter := range []uint32{0, version2Bit - 2} { // the second counter wraps around
+	for _, counter := range []uint32{0, pingBit - 2} { // the second counter wraps around
 		v := liveness{counter: &counter}
 		first := v.onPing(t0, pingTimeout, 100)
 		urgent := v.onPing(t0+ms, leftPingTimeout, 200)

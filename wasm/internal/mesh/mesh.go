@@ -81,6 +81,8 @@ const (
 	Progress
 	// Silent: a heartbeat from or to Peer is overdue in a quiet mesh: see SetQuiet.
 	Silent
+	// Refused: Peer runs a release that cannot run beside this one, as Reason says: see Refuse.
+	Refused
 	// pinged is internal: Run sends the pong once it has handled all frames that arrived before the ping.
 	pinged
 )
@@ -92,7 +94,7 @@ type Event struct {
 	Peer      Peer
 	Transport Transport // for Up and Changed: the transport now in use
 	Frame     []byte    // owned by the receiver of the event
-	Reason    string    // for Down: why the peer is down
+	Reason    string    // for Down and Refused: why
 	Ended     bool      // for Down: the peer announced the end of its incarnation, so it will not reconnect
 
 	link   *link  // for Frame and pinged: the link on which the message arrived
@@ -211,6 +213,7 @@ func (m *Mesh) Run(handle func(Event)) {
 				return
 			case e.Kind == pinged:
 				m.do(func(time.Duration) { e.link.postControl(messagePong, e.number) })
+			case e.Kind == Frame && e.link.peer.isRefused.Load():
 			default:
 				if e.Kind == Up && m.cfg.Greet != nil {
 					m.greet(e.Peer)

@@ -48,6 +48,8 @@ type LinkStatus struct {
 	// WebRTC.
 	State string
 	RTT   time.Duration // round-trip time of the last answered ping; 0 if there is none
+	// Refusal is the reason why this server refuses the peer, if it does: see Mesh.Refuse.
+	Refusal error
 }
 
 // Status returns the current state.
@@ -61,8 +63,7 @@ func (m *Mesh) Status() Status {
 	now := m.cfg.Clock.Now()
 	for _, p := range m.peers {
 		k := LinkStatus{Peer: p.Peer, Listed: p.listed, Needed: p.needed, SameBrowser: p.broadcast.open(),
-			Transport: p.transport,
-			Since:     p.since, State: "waiting"}
+			Transport: p.transport, Since: p.since, State: "waiting", Refusal: p.refusal}
 		if m.cfg.NoWebRTC || p.noWebRTC {
 			k.State = "down"
 		}

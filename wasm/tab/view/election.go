@@ -23,8 +23,9 @@ type Election struct {
 }
 
 // election returns the last change of leader that this server witnessed, or nil. It prefers the record that the winner
-// has published, so that all servers describe the election in the same way. Older versions publish no record; in that
-// case the method combines this server's own record with the votes that the members report.
+// has published, so that all servers describe the election in the same way. A winner that never saw the previous
+// leader, as after a reload, has no record. The method then combines this server's own record with the votes that the
+// members report.
 func (f *Facts) election(members []Member) *Election {
 	own := f.Run.Election
 	if own == nil || own.Leader == f.ID {

@@ -88,7 +88,7 @@ type Report struct {
 	Via  raft.ID       // the hub that forwarded the report; None if it came directly
 	// Election is the sender's record of the election that it won, or nil.
 	Election *Election
-	Device   raft.ID // None if the sender has an older version
+	Device   raft.ID
 }
 
 // State computes the state that users see.
@@ -144,6 +144,9 @@ func (f *Facts) State() State {
 	s.Cause = f.cause(&s)
 	if s.Cause == causeOtherTab && slices.Contains([]Problem{Alone, Joining, NoQuorum}, s.Problem) {
 		s.Reason = otherTabText
+	}
+	if problem, reason := f.incompatibility(&s); reason != "" {
+		s.Problem, s.Reason, s.Cause = problem, reason, ""
 	}
 	if s.Problem == "" && f.Outdated {
 		s.Problem, s.Reason = Outdated, "Another tab of this browser has a newer version of this page. This "+

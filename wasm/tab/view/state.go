@@ -89,8 +89,8 @@ type State struct {
 	Kept []Kept `json:"kept"`
 	// When this server was last started before the current start, in milliseconds since 1970; 0 for a new server.
 	LastOpened float64 `json:"lastOpened"`
-	// The last message that this server refused because it was forged, damaged or impossible: its
-	// sender, and the reason. Empty if there was no such message.
+	// The last message that this server refused because it was forged, damaged or impossible, or came from a release
+	// that cannot work with this one: its sender, and the reason. Empty if there was no such message.
 	Refused string `json:"refused"`
 	// The server's running timer.
 	Timer TimerState `json:"timer"`
@@ -169,7 +169,7 @@ type Member struct {
 	ID raft.ID `json:"id"`
 	// Its generated name.
 	Name string `json:"name"`
-	// Its state().device. Empty before its first report, and if its page has an older tabraft.
+	// Its state().device. Empty before its first report.
 	Device raft.ID `json:"device"`
 	// False for a learner and for a standby. They do not count for a majority.
 	Voter bool `json:"voter"`

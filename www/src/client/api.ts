@@ -58,7 +58,7 @@ export interface Member extends Standing {
   id: string;
   /** Its generated name. */
   name: string;
-  /** Its state().device. Empty before its first report, and if its page has an older tabraft. */
+  /** Its state().device. Empty before its first report. */
   device: string;
   /** False for a learner and for a standby. They do not count for a majority. */
   voter: boolean;
@@ -237,8 +237,8 @@ export interface State extends Standing {
   kept: Kept[];
   /** When this server was last started before the current start, in milliseconds since 1970; 0 for a new server. */
   lastOpened: number;
-  /** The last message that this server refused because it was forged, damaged or impossible: its
-   * sender, and the reason. Empty if there was no such message. */
+  /** The last message that this server refused because it was forged, damaged or impossible, or came from a release
+   * that cannot work with this one: its sender, and the reason. Empty if there was no such message. */
   refused: string;
   /** The server's running timer. */
   timer: { kind: "election" | "heartbeat" | "none"; remainingMs: number; totalMs: number };
