@@ -36,8 +36,6 @@ jobs:
     steps:
       - run: apt-get update -q && apt-get install -qy --no-install-recommends ca-certificates curl git make patch
       - uses: actions/checkout@v5
-        with:
-          fetch-depth: 0 # tests build earlier versions
       - uses: ./.github/setup
         with:
           go: ${{ matrix.go }}
