@@ -45,7 +45,7 @@ var modelFields = map[reflect.Type]string{
 	reflect.TypeFor[Save]():            "Seq HardState Snapshot Entries",
 	reflect.TypeFor[Stored]():          "HardState Snapshot Evicted Entries", // Evicted is always nil in the models
 	reflect.TypeFor[recovery]():        "reports phase lost servers forced waiting fence floor holder",
-	reflect.TypeFor[Report]():          "From Role Term Last Commit Configuration MayLead Phase Lost Forced Outdated",
+	reflect.TypeFor[Report]():          "From Role Term Last Commit Configuration MayLead Phase Lost Forced",
 	reflect.TypeFor[Read]():            "Ticket Index",
 }
 

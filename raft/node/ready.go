@@ -73,7 +73,7 @@ func (n *Node) send(ms []raft.Message) {
 			}
 		}
 		for _, frame := range frames {
-			if !n.diverged(to) {
+			if !n.diverged(to) && !n.isIncompatible(to) {
 				n.cfg.Transport.Send(to, frame)
 			}
 		}

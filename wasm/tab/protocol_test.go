@@ -70,6 +70,9 @@ func TestOnlyNeighboringReleasesShareARoom(t *testing.T) {
 				if other.must(get("before")).Value == nil {
 					t.Error("a write is lost")
 				}
+				if own.refusedOf(other.id, "its tabraft") {
+					t.Errorf("after the reload: %s", own.State().Refused)
+				}
 			})
 		})
 	}
@@ -101,7 +104,7 @@ func TestNewcomerNamesTheOldPageThatCannotAdmitIt(t *testing.T) {
 		newcomer := w.join()
 		time.Sleep(time.Minute)
 		s := newcomer.State()
-		if s.Problem != view.Joining || s.Cause != "" || !strings.Contains(s.Reason, view.Name(old.id)+" has an older") {
+		if s.Problem != view.Joining || s.Cause != "" || !strings.Contains(s.Reason, "older one of "+view.Name(old.id)) {
 			t.Errorf("%s, because of %q: %s", s.Problem, s.Cause, s.Reason)
 		}
 		old.must(put("alone", "1"))

@@ -159,9 +159,12 @@ var scriptedMutants = []script{
 	{"node.TestFirstReportOfAFollowerShowsASecondHistory", []patch{
 		{"only leaders report commits", nodeReport, " || to != raft.None", ""},
 	}},
+	{"node.TestOnlyNeighboringReleasesShareACluster", []patch{
+		{"messages come from an incompatible release", "node/frames.go", " || n.isIncompatible(peer)", ""},
+	}},
 	{"node.TestServerWithAnotherHistoryIsIgnored", []patch{
-		{"messages come from another history", "node/frames.go", "if n.diverged(peer) {", "if false {"},
-		{"messages go to another history", "node/ready.go", "if !n.diverged(to) {", "if true {"},
+		{"messages come from another history", "node/frames.go", "if n.diverged(peer) ||", "if false ||"},
+		{"messages go to another history", "node/ready.go", "if !n.diverged(to) &&", "if true &&"},
 		{"another history proves a loss", nodeReport, "ignored := n.cfg.Repair && n.diverged(from)", "ignored := false"},
 	}},
 	{"node.TestRefusalOfAHistoryIsMutual", []patch{

@@ -74,8 +74,8 @@ var diskMutants = []script{
 	}},
 	{"node.TestLeaderReplacesItsDamagedSnapshotFromTheDatabase", []patch{
 		{"a damaged snapshot stays", "node/fetch.go", "w.damaged = ref.index", ""},
-		{"a snapshot is not written again at its index", "node/worker_snapshot.go", "n.core.ReplaceExternal(data)",
-			"err = raft.ErrCompacted"},
+		{"a snapshot is not written again at its index", "node/worker_snapshot.go",
+			"n.core.ReplaceExternal(ref.encode())", "err = raft.ErrCompacted"},
 	}},
 	{"node.TestMissingResultsStopTheServer", []patch{
 		{"results are not counted", diskMachine, "len(results) != len(commands)", "false"},

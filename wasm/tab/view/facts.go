@@ -129,7 +129,7 @@ func (f *Facts) State() State {
 	f = f.withNewestVoters()
 	s.Members = f.members(s.Standing)
 	s.Election = f.election(s.Members)
-	s.Refused = f.Run.Refused
+	s.Refused = f.refused()
 	s.Quorum = quorum(f.Node, s.Members)
 	if s.Role != RoleJoining {
 		s.Timer = f.timer()

@@ -1,35 +1,61 @@
 package view
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
+	"tabraft/raft"
 	"tabraft/raft/wire"
+	"tabraft/wasm/internal/mesh"
 )
 
-// incompatibility explains why this server cannot commit, if the reason is a server of a release that it refuses.
-// Otherwise the explanation is empty.
+// This file describes the servers that this one refuses, because their releases cannot run beside it.
+
+// refusedLinks returns the links to such servers, in the order of their IDs.
+func (f *Facts) refusedLinks() []mesh.LinkStatus {
+	links := slices.DeleteFunc(slices.Clone(f.Run.Mesh.Links), func(k mesh.LinkStatus) bool { return k.Refusal == nil })
+	slices.SortFunc(links, func(a, b mesh.LinkStatus) int { return cmp.Compare(a.Peer.ID, b.Peer.ID) })
+	return links
+}
+
+// refused returns State.Refused. A server that is being refused comes before an earlier message.
+func (f *Facts) refused() string {
+	if links := f.refusedLinks(); len(links) > 0 {
+		return Name(links[0].Peer.ID) + ": " + links[0].Refusal.Error()
+	}
+	return f.Run.Refused
+}
+
+// incompatibility explains why this server cannot commit, if it waits for a server that it refuses. Otherwise the
+// explanation is empty.
 func (f *Facts) incompatibility(s *State) (Problem, string) {
 	if s.Waiting == nil || f.Run.Isolated {
 		return "", ""
 	}
 	_, withLeader := f.countConnectedMembers()
 	needsAnybody := s.Role == RoleJoining && withLeader == 0
-	for _, k := range f.Run.Mesh.Links {
-		name := Name(k.Peer.ID)
-		switch isNeeded := needsAnybody || slices.Contains(s.Waiting.Missing, k.Peer.ID); {
-		case k.Refusal == nil || !isNeeded:
+	var older, newer []raft.ID
+	for _, k := range f.refusedLinks() {
+		switch id := k.Peer.ID; {
+		case !needsAnybody && !slices.Contains(s.Waiting.Missing, id):
 		case errors.Is(k.Refusal, wire.ErrTooNew):
-			return Outdated, name + " has a newer tabraft, which cannot work with this one. " +
-				"Reload this page, or update this program."
+			newer = append(newer, id)
 		default:
-			problem := NoQuorum
-			if s.Role == RoleJoining {
-				problem = Joining
-			}
-			return problem, name + " has an older tabraft, which cannot work with this one. " +
-				"Reload its page, or update its program."
+			older = append(older, id)
 		}
+	}
+	problem := NoQuorum
+	if s.Role == RoleJoining {
+		problem = Joining
+	}
+	switch {
+	case len(newer) > 0:
+		return Outdated, "This tabraft cannot work with the newer one of " + Names(newer) +
+			". Reload this page, or update this program."
+	case len(older) > 0:
+		return problem, "This tabraft cannot work with the older one of " + Names(older) +
+			". Reload each such page, and update each such peer."
 	}
 	return "", ""
 }
