@@ -204,7 +204,7 @@ test("students with the same failure share a problem, and the oldest problem com
   assert.deepEqual(lines().slice(0, 3), ["6 students here. 3 need help.", "Gap 1 · A1 fails", "Part A"]);
 });
 
-test("the page of an earlier version, which reports only broken rules, still gets help", () => {
+test("a student whose stored progress has only broken rules still gets help", () => {
   const { room } = classOf({ Ann: { place: "lab", "broken double-vote": "done" } });
   const [problem] = problemsOf(room.people, course, rules, noon);
   assert.deepEqual([problem?.title, problem?.why], ["A test fails", "A server votes once per term."]);

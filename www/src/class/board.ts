@@ -7,6 +7,7 @@ import { merge, getValue, timeOf } from "./facts";
 import { labeler, nameOf } from "./labels";
 import { destinationOf } from "./member";
 import { normalizeName } from "./names";
+import type { Mismatch } from "./protocol";
 import { unknownText } from "./question";
 import { sessionGap } from "./roster";
 import { bestResultsOf, type CountedResult, type Result } from "./marks";
@@ -104,7 +105,7 @@ export function studentsOf(
   return students.sort((a, b) => collator.compare(a.name, b.name));
 }
 
-/** A tablet is no laptop, but its owner can choose to open the lab. Pages of earlier versions never say "phone". */
+/** A tablet is no laptop, but its owner can choose to open the lab. */
 function canWriteCode(facts: Facts): boolean {
   if (getValue(facts, ".phone") === "yes") return false;
   return getValue(facts, "laptop") === "yes" || isInLab(getValue(facts, "place"));
@@ -170,7 +171,7 @@ function numbersOf(facts: Facts, prefix: string): Record<string, number> {
   return Object.fromEntries(entries.filter(([, value]) => Number.isSafeInteger(value)));
 }
 
-/** Returns the Failure that a student's page has reported. Pages of earlier versions report only `broken` rules. */
+/** Returns a student's latest Failure. The progress that earlier releases have stored has only `broken` rules. */
 function readFailure(facts: Facts, broken: readonly string[]): Failure | undefined {
   if (!facts["failure"]) return broken[0] ? { title: "A test fails", why: "", rule: broken[0] } : undefined;
   if (getValue(facts, "failure") === "") return undefined;
@@ -195,7 +196,7 @@ export function preloadText(people: readonly Student[]): string {
   const laptops = here.filter((one) => one.laptop);
   const ready = laptops.filter((one) => one.lab).length;
   const hasOpenedAnyway = (one: Student) => isInLab(one.activity) && !one.lacksLaptop;
-  const phones = here.filter((one) => !one.laptop && !hasOpenedAnyway(one));
+  const phones = here.filter((one) => !one.laptop && !hasOpenedAnyway(one)).map(({ name }) => name);
   const sentences = [
     laptops.length > 0 && `The lab is preloaded on ${ready} of ${count(laptops.length, "laptop")}.`,
     phones.length > 0 && `${listNames(phones)} ${phones.length === 1 ? "has" : "have"} no laptop, which the lab needs.`,
@@ -203,10 +204,27 @@ export function preloadText(people: readonly Student[]): string {
   return sentences.filter(Boolean).join("\n");
 }
 
+/** A student's page whose protocol the teacher's page refuses. */
+export interface RefusedPage {
+  name: string;
+  mismatch: Mismatch;
+}
+
+/** Says which page to reload, or returns "" if none is refused. The teacher's own page comes first. */
+export function refusalText(pages: readonly RefusedPage[]): string {
+  const namesOf = (mismatch: Mismatch) => {
+    const names = pages.filter((page) => page.mismatch === mismatch).map(({ name }) => name);
+    return listNames([...new Set(names)]);
+  };
+  if (namesOf("newer")) return `This page is too old for the page of ${namesOf("newer")}. Reload this page.`;
+  if (namesOf("older")) return `The page of ${namesOf("older")} is too old for this class. Ask them to reload it.`;
+  return "";
+}
+
 /** Returns "Ann, Bob, and Cleo". A long list ends with the number of the remaining students. */
-function listNames(people: readonly Student[]): string {
-  const names = people.slice(0, maxListedNames).map(({ name }) => name);
-  if (people.length > names.length) names.push(`${people.length - names.length} more`);
+function listNames(all: readonly string[]): string {
+  const names = all.slice(0, maxListedNames);
+  if (all.length > names.length) names.push(`${all.length - names.length} more`);
   return formatList(names);
 }
 

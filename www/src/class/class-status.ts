@@ -11,10 +11,11 @@ import { at, shareableLinks } from "../ui/site";
 import { pathOf } from "./course";
 import type { Member } from "./member";
 import { generatedName } from "./names";
+import type { Mismatch } from "./protocol";
 import { readQuestion, unknownGuess, unknownText, type Question } from "./question";
 
 /** The state of the connection to the teacher's page. */
-export type Connection = "here" | "away" | "offline" | "out" | "full";
+export type Connection = "here" | "away" | "offline" | "out" | "full" | Mismatch;
 
 const connectionText: Record<Connection, string> = {
   here: "Connected to your teacher.",
@@ -22,6 +23,8 @@ const connectionText: Record<Connection, string> = {
   offline: "You are offline. Keep working: your progress is sent when you reconnect.",
   out: "Your teacher has removed you from the class. If that was a mistake, ask to be restored.",
   full: "The class is full, so your teacher does not get your progress. Tell your teacher, who can make space.",
+  older: "Your teacher's page is too old for this one. Ask your teacher to reload it. Your progress is kept.",
+  newer: "This page is too old for your teacher's. Reload it. Your progress is kept.",
 };
 
 /** The header shows these labels instead of the progress count while there is a problem. */
@@ -30,6 +33,8 @@ const connectionLabel: Record<Exclude<Connection, "here">, string> = {
   offline: "offline",
   out: "removed",
   full: "class full",
+  older: "teacher must reload",
+  newer: "reload this page",
 };
 
 const deviceText =

@@ -203,7 +203,7 @@ test("servers in the class's cluster get the students' names from the board", ()
   assert.ok(member.takeCommand());
   assert.deepEqual([member.membership?.room, member.boardName], ["amber-otter-42", "Ann 2"]);
   roster.broadcast("go", "lesson 3", noon);
-  member.receive(roster.messageFor(bob, noon)); // earlier versions of the teacher's page send no name
+  member.receive(roster.messageFor(bob, noon)); // this message has no name
   assert.ok(member.takeCommand());
   assert.deepEqual([member.membership?.room, member.boardName], ["", "Ann 2"]);
 });

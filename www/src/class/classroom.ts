@@ -4,13 +4,16 @@ import { Emitter } from "../ui/emitter";
 import { unpack } from "../learn/link";
 import type { Timeline } from "../pictures/timeline";
 import { signalAddress } from "../ui/site";
-import { nameOnBoard, studentsOf, type Student } from "./board";
-import { getValue } from "./facts";
+import { nameOnBoard, studentsOf, type RefusedPage, type Student } from "./board";
+import { getValue, readFacts } from "./facts";
+import { nameOf } from "./labels";
 import { quizzesOf } from "./marks";
+import { studentKeys, type StudentMessage } from "./member";
 import { deleteClass, isDeleted, onStored, storeClass, storedClass } from "./storage";
 import { Roster } from "./roster";
 import { rowOf } from "./stored-class";
 import { newIncarnation } from "./peer";
+import { mismatchOf, protocol } from "./protocol";
 import { codeOf, idOf, keysOf, Cipher, roomOf, readKey, splitSender } from "./crypto";
 import { Signaling } from "./signaling";
 import type { Facts, StoredClass } from "./state";
@@ -44,6 +47,8 @@ export class Classroom {
   #secret: Uint8Array;
   #signaling: Signaling;
   #ciphers = new Map<string, { key: string; cipher: Cipher }>();
+  /** The connected pages whose protocol is refused, by the id and the incarnation. */
+  #refused = new Map<string, RefusedPage>();
   /** When this page last connected. */
   #connectedAt = Date.now();
   #saveTimer = 0;
@@ -69,6 +74,7 @@ export class Classroom {
         joined: () => undefined, // a page that joins sends its full state without being asked
         left: (peer) => {
           this.#roster.left(peer, Date.now());
+          this.#refused.delete(`${peer.id} ${peer.incarnation}`);
           if (!this.#roster.present.has(peer.id)) this.#ciphers.delete(peer.id);
           this.#change();
         },
@@ -76,6 +82,7 @@ export class Classroom {
         lost: () => {
           this.unreachable = true;
           this.#roster.lost(Date.now());
+          this.#refused.clear();
           this.changed.emit();
         },
       },
@@ -118,6 +125,11 @@ export class Classroom {
   /** See Roster.isRefusing. */
   get isRefusing(): boolean {
     return this.#roster.isRefusing;
+  }
+
+  /** The students' pages that are too old or too new for this one. */
+  get refused(): RefusedPage[] {
+    return [...this.#refused.values()];
   }
 
   /** Stores the class and disconnects. */
@@ -208,6 +220,14 @@ export class Classroom {
     const run = (message as { run?: { rule: unknown; story: unknown } } | undefined)?.run;
     if (run) {
       void this.#showRun(run.rule, run.story);
+      return;
+    }
+    const mismatch = mismatchOf(message);
+    if (mismatch) {
+      const name = nameOf(id, readFacts((message as Partial<StudentMessage>).told, studentKeys));
+      this.#refused.set(`${id} ${incarnation}`, { name, mismatch });
+      this.#send(id, { protocol }, "refusal");
+      this.changed.emit();
       return;
     }
     const answer = this.#roster.receive({ id, incarnation }, message, Date.now());

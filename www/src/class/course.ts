@@ -88,7 +88,7 @@ export function activityAfter(course: Course, activity: Activity): Activity | un
   return activity.kind === "gap" && next?.kind === "part" ? undefined : next;
 }
 
-/** Reports whether the id of an activity names a place in the lab. Earlier versions report "lab" for every part. */
+/** Reports whether the id of an activity names a place in the lab. The id is "lab" while no part is chosen. */
 export function isInLab(id: string): boolean {
   return /^(?:gap |part |lab$)/.test(id);
 }

@@ -37,7 +37,7 @@ beforeEach(() => {
 });
 
 test("joining again without having left asks who it is, and either answer follows the class again", () => {
-  const go = { said: { go: [Date.now(), "gap 1"] }, at: Date.now() };
+  const go = { said: { go: [Date.now(), "gap 1"] }, at: Date.now(), got: "" };
   const destination = () => {
     const member = memberOf(code);
     member.receive(go);

@@ -283,19 +283,19 @@ test("a laptop with an older file takes back neither the limit on help nor the q
   assert.deepEqual([stateOf(ann), ann.run(({ member }) => member.membership?.tells)], ["open", '[{"step":"result"}]']);
 });
 
-// Such a page sends only its latest result, without a time in it. At the deadline each tab hands in its own copy.
+// Such a result has neither a time nor the id of its paper. At the deadline each tab handed in its own copy.
 for (const [what, stale] of Object.entries({
   "a blank paper": [null, null, null, null, null, null, null, null],
   "an emptier paper": [0, null, null, null, null, null, null, null],
   "a paper without the latest correction": [1, 0, 0, 0, 0, 0, 0, 0],
 })) {
-  test(`a student's page of an earlier version lowers no mark with ${what}`, async () => {
+  test(`a result that an earlier release has stored lowers no mark with ${what}`, async () => {
     const { lecture, teacher, teach, ann } = classOf("Ann");
     await teach(start);
     const report = async (given: (number | null)[], done: boolean) => {
       await lecture.wait(1000);
       const result = { ...resultOf({ ...ann.paper!, given, done }), at: undefined, paper: undefined };
-      ann.send({ told: { exam: [ann.run(Date.now), JSON.stringify(result)] } });
+      ann.send({ told: { exam: [ann.run(Date.now), JSON.stringify(result)] }, papers: {} });
       lecture.deliverAll();
       return teacher.marks;
     };

@@ -7,13 +7,16 @@ import { isInLab } from "./course";
 import { merge, put, readFacts, resultPrefix, getValue, select, timeOf } from "./facts";
 import { isRude, generatedName, normalizeName } from "./names";
 import { latestQuizOf, resultKeys } from "./marks";
+import { mismatchOf, protocol, type Mismatch } from "./protocol";
 import type { Facts, Membership } from "./state";
 
 /** A message from a student to the teacher. It always contains the student's whole state. */
 export interface StudentMessage {
+  /** See protocol.ts. */
+  protocol: number;
   told: Facts;
-  /** See Membership.papers. Only earlier versions omit it. */
-  papers?: Facts;
+  /** See Membership.papers. */
+  papers: Facts;
   /** Code cannot be written on the sending page. This is no fact, because it differs between a student's devices. */
   phone?: boolean;
   /** The student has left the computer, and the next one's page sends this message: see unsent.ts. */
@@ -22,14 +25,16 @@ export interface StudentMessage {
 
 /** A message from the teacher to a student: either a reply or a broadcast. */
 export interface TeacherMessage {
+  /** See protocol.ts. */
+  protocol: number;
   /** The time by the teacher's clock. */
   at: number;
   /** The teacher's broadcast state: see teacherKeys. */
   said: Facts;
   /** The teacher's copy of the student's facts, sent only if the student's message had missing or outdated facts. */
   you?: Facts;
-  /** The quiz result whose arrival this message confirms, or "". Only earlier versions omit it. */
-  got?: string;
+  /** The quiz result whose arrival this message confirms, or "". */
+  got: string;
   /** This message confirms the work of an absent student. */
   gotAbsent?: boolean;
   /** The student's paper that counts in the current quiz, a Result as JSON. It may be from another device. */
@@ -51,7 +56,7 @@ export interface TeacherMessage {
 /**
  * The keys of a student's facts. "failure" is a Failure as JSON (ui/progress.ts), and "part E" is the number of passed
  * tests of a service. "exam" is the latest Result of a quiz; stored keys and fields call a quiz "exam" or "test".
- * Earlier versions ignore keys and commands that they do not know.
+ * A page ignores keys and commands that it does not know.
  */
 export const studentKeys =
   /^(?:name|number|place|laptop|lab|exam|failure|part [A-Z]|lesson \d{1,3}|guess \d{1,3}|gap \d{1,2}|test \w{1,40}|broken [\w-]{1,60})$/;
@@ -138,8 +143,8 @@ function refusalIn({ out, full }: TeacherMessage): Member["refusal"] {
 export class Member {
   /** The teacher's broadcast state, as received since this page loaded. */
   said: Facts = {};
-  /** Why the teacher's latest message leaves the student out, if it does. */
-  refusal: "out" | "full" | undefined;
+  /** Why the teacher's latest message leaves the student out, or why this page has refused that message. */
+  refusal: "out" | "full" | Mismatch | undefined;
   #boardName = "";
   /** The key of the student for whom this page was loaded. */
   readonly #secret: string | undefined;
@@ -185,7 +190,7 @@ export class Member {
   /** Returns a message with the student's whole state. */
   message(phone = false): StudentMessage {
     const { facts = {}, papers = {} } = this.membership ?? {};
-    return { told: facts, papers, ...(phone && { phone }) };
+    return { protocol, told: facts, papers, ...(phone && { phone }) };
   }
 
   /** Records this browser's progress. Returns whether there is anything new to send. */
@@ -201,7 +206,7 @@ export class Member {
       ][];
       if (news.length === 0) return kept;
       const facts = news.reduce((all, [key, said]) => put(all, key, said, this.#now(kept)), kept.facts);
-      // A page of an earlier version may have left a result that is not among the papers.
+      // An earlier release may have stored a result that is not among the papers.
       const papers = [kept.facts, facts].reduce(papersWith, kept.papers ?? {});
       return { ...kept, noted: { ...kept.noted, ...Object.fromEntries(news) }, facts, papers };
     });
@@ -222,8 +227,13 @@ export class Member {
     return this.#change((kept) => ({ ...kept, facts: put(kept.facts, key, value, this.#now(kept)) }));
   }
 
-  /** Handles a message from the teacher. Returns undefined if it is malformed. */
+  /** Handles a message from the teacher. Returns undefined if it is malformed or refused. */
   receive(given: unknown): TeacherMessage | undefined {
+    const mismatch = mismatchOf(given);
+    if (mismatch) {
+      this.refusal = mismatch;
+      return undefined;
+    }
     const message = given as TeacherMessage | undefined,
       now = this.clock();
     if (!message?.said || !Number.isSafeInteger(message.at)) return undefined;
@@ -231,8 +241,7 @@ export class Member {
     this.refusal = refusalIn(message);
     // Messages carry `called` only while the class forms a cluster, so keep the last value.
     if (message.called) this.#boardName = normalizeName(String(message.called));
-    // Earlier versions also send the paper of the student's other device.
-    const you = select(readFacts(message.you, studentKeys), (key) => key !== "exam");
+    const you = readFacts(message.you, studentKeys);
     this.#change((kept) => {
       const facts = merge(kept.facts, you);
       const result = getValue(facts, "exam");
@@ -246,7 +255,7 @@ export class Member {
         exam: getValue(this.said, "exam"),
         seat: Number.isSafeInteger(message.seat) ? Math.abs(message.seat!) : (kept.seat ?? 0),
         counted: typeof message.counted === "string" ? message.counted : "",
-        delivered: (message.got ?? result) === result ? result : (kept.delivered ?? ""),
+        delivered: message.got === result ? result : (kept.delivered ?? ""),
       };
       return JSON.stringify(changed) === JSON.stringify(kept) ? kept : changed;
     });

@@ -9,7 +9,7 @@ export interface Quiz {
   at: number;
   /** When the papers close. */
   ends: number;
-  /** Whether the teacher has ended it. The quizzes of earlier versions lack this field, and end by the clock. */
+  /** Whether the teacher has ended it. A quiz that an earlier release has stored lacks this, and ends by the clock. */
   ended?: boolean;
   /** Orders the quizzes in place of `at`, because the teacher's clock may have been set back between them. */
   order?: number;

@@ -1,8 +1,8 @@
 // A record has one student's papers in one quiz. There are several if the student has used several devices, and their
 // versions arrive in any order. The best paper counts, as it stands after its latest answer.
 //
-// A record is the JSON of the Result that counts, which earlier versions can read, with the other papers added as
-// `others`. A plain Result is a record, too.
+// A record is the JSON of the Result that counts, with the other papers added as `others`. A plain Result is a record,
+// too.
 
 import { countAnswers, countCorrect, readResult, type Result } from "./result";
 import type { Fact } from "./state";
@@ -41,8 +41,8 @@ function latestFirst(a: Version, b: Version): number {
 }
 
 /**
- * Identifies a version's paper. Pages of earlier releases send no id, and each of their tabs hands in its own copy.
- * Such a copy is taken for another paper, so that it lowers no mark.
+ * Identifies a version's paper. The papers that earlier releases have stored have no id, and each tab handed in its own
+ * copy. Such a copy is taken for another paper, so that it lowers no mark.
  */
 function idOf(version: Version): number | string {
   return version.paper ?? (version.done ? JSON.stringify(version) : "");

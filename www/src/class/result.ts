@@ -8,9 +8,9 @@ export interface Result {
   done: boolean;
   right: Record<string, boolean>;
   open?: string[];
-  /** When the student last changed the paper, by the teacher's clock. Earlier versions do not say. */
+  /** When the student last changed the paper, by the teacher's clock. Earlier releases did not store it. */
   at?: number;
-  /** The same in all versions of a paper, and different on another device. Earlier versions do not say. */
+  /** The same in all versions of a paper, and different on another device. Earlier releases did not store it. */
   paper?: number;
 }
 

@@ -7,6 +7,7 @@ import { claimName, nameOf } from "./labels";
 import { studentKeys, type StudentMessage, type TeacherMessage } from "./member";
 import { normalizeName } from "./names";
 import type { Peer } from "./peer";
+import { protocol } from "./protocol";
 import { latestQuizOf, quizOfKey, quizzesOf, resultKeys } from "./marks";
 import { countStudents, evictable, maxStudents, mergeClass, rowOf } from "./stored-class";
 import type { ClassState, Facts, People, StoredClass } from "./state";
@@ -76,7 +77,7 @@ export class Roster {
     if (!given) return undefined;
     if (!this.people[id] && !this.#makeRoom()) {
       this.#hasRefused = true;
-      return { at: now, said: {}, got: "", out: true, full: true };
+      return { protocol, at: now, said: {}, got: "", out: true, full: true };
     }
     const told = readFacts(given, studentKeys);
     const known = this.people[id] ?? {};
@@ -134,6 +135,7 @@ export class Roster {
       this.#invited.has(id) ||
       (!out && this.#invited.size < maxClusterStudents && this.#invited.add(id));
     return {
+      protocol,
       at: now,
       said: invited ? this.said : others,
       ...(known && merge(has, known) !== has && { you: known }),

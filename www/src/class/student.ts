@@ -214,7 +214,7 @@ function start(code: string): void {
       signal: (from, payload) => {
         const before = member.membership?.tells,
           message = member.receive(cipher.decrypt(payload));
-        if (!message) return;
+        if (!message) return draw(); // it may have been refused
         if (member.membership?.tells !== before) window.dispatchEvent(new Event(noted)); // the lab redraws its results
         teachers.add(from.incarnation);
         collectPaper();

@@ -4,6 +4,7 @@
 //
 //   facts.ts        the replicated data: a map, and how each key merges; record.ts picks the paper that counts
 //   member.ts       a student's state, and the messages; student.ts and class-status.ts connect it to a page
+//   protocol.ts     which releases work together
 //   enrollment.ts   joining and leaving, also on a shared computer
 //   quiz.ts         a quiz's times; paper.ts has a student's answers, and result.ts what the teacher learns of them
 //   roster.ts       the teacher's state; stored-class.ts merges it, storage.ts saves it, and marks.ts has the marks
@@ -22,6 +23,7 @@ import { openStage } from "../learn/stage";
 import { classPage } from "../room/left-room";
 import { at, signalAddress, leaveFrames } from "../ui/site";
 import { applyTheme } from "../ui/theme";
+import { refusalText } from "./board";
 import { ClassBoard } from "./class-board";
 import { classMenu } from "./class-menu";
 import { Classroom } from "./classroom";
@@ -125,6 +127,7 @@ function warningText(): string {
       "This browser cannot store the class: it is too large, or the disk is full. Save it as a file before you leave.",
     room.isRefusing &&
       `A student could not join, because the class is full with ${maxStudents}. Merge or remove some rows.`,
+    refusalText(room.refused),
     room.unreachable && "The signaling server is unreachable. Students can keep working while this page reconnects.",
     loadError,
   ];

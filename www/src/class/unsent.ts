@@ -4,6 +4,7 @@ import { signalAddress } from "../ui/site";
 import { Cipher, idOf, keysOf, readKey, roomOf, withSender } from "./crypto";
 import type { Member, StudentMessage, TeacherMessage } from "./member";
 import { newIncarnation, type Peer } from "./peer";
+import { protocol } from "./protocol";
 import { Signaling } from "./signaling";
 
 /** Connects as each of those students, until the teacher has confirmed. `teacherKey` is the teacher's public key. */
@@ -13,7 +14,7 @@ export function deliverUnsent(code: string, teacherKey: Uint8Array, member: Memb
   for (const { secret, facts, papers = {} } of member.membership?.unsent ?? []) {
     const { publicKey, secretKey } = keysOf(readKey(secret)),
       cipher = new Cipher(secretKey, teacherKey),
-      message: StudentMessage = { told: facts, papers, absent: true };
+      message: StudentMessage = { protocol, told: facts, papers, absent: true };
     const send = () => signaling.send(teacher, () => withSender(publicKey, cipher.encrypt(message)));
     const signaling: Signaling = new Signaling(
       signalAddress(),
