@@ -107,7 +107,7 @@ function History({ address }) {
 
 const Outlet = ({ pages }) => pages[/\w+/.exec(useContext(Route))[0]];
 
-/** Mounts its children once the page has joined, and keeps them. Their hooks then share one `cluster`. */
+/** Mounts its children once the page has joined, and keeps them. */
 function AfterJoin({ children }) {
   const { cluster } = useRoom(),
     [isShown, setShown] = useState(false);
@@ -193,6 +193,21 @@ describe.each(Object.keys(routers))("a router that %s", (router) => {
       expect(await outcome()).toEqual({ friend: ["old sits", "old stands"], own: ["old sits"], failed: [] });
     });
 
+    test("a new page that calls its cluster while it renders writes to the new room", async () => {
+      function Page() {
+        const { cluster, means, write } = useList(),
+          isDone = useRef(false);
+        cluster?.get("title").catch(() => {});
+        useEffect(() => {
+          if (means && !isDone.current) write("present");
+          isDone.current ||= means !== undefined;
+        });
+      }
+      await show({ new: <Page /> });
+      go(`/new${fragmentOf(own)}`);
+      expect(await outcome()).toEqual({ friend: [], own: ["present"], failed: [] });
+    });
+
     test("a refused write does not stop the old page's cleanup", async () => {
       let page;
       const Page = () => <Seat label="old" from={(page = useList())} />;
@@ -218,7 +233,7 @@ describe.each(Object.keys(routers))("a router that %s", (router) => {
       ["before", "layout effects", Fragment, useLayoutEffect],
       ["after", "effects", AfterJoin, useEffect],
       ["after", "layout effects", AfterJoin, useLayoutEffect],
-    ])("if a layout mounts with the old page %s the join, in %s", (when, _, Mount, useAnEffect) => {
+    ])("if a layout mounts with the old page %s the join, in %s", (_when, _effects, Mount, useAnEffect) => {
       const Shared = createContext(),
         Share = ({ children }) => <Shared value={useList()}>{children}</Shared>;
       const Around = ({ children }) => (
@@ -240,12 +255,8 @@ describe.each(Object.keys(routers))("a router that %s", (router) => {
         expect([result.friend.filter((text) => text.startsWith("new")), result.own]).toEqual([[], ["new sits"]]);
       });
 
-      test("the old page's cleanup writes to the old room, unless its shared cluster rejects it", async () => {
-        const allowed = [{ friend: ["old sits", "old stands"], own: [], failed: [] }];
-        if (when === "after" && way === "useCluster") {
-          allowed.push({ friend: ["old sits"], own: [], failed: ["old stands: stopped"] });
-        }
-        expect(allowed).toContainEqual(await leaveFor(null));
+      test("the old page's cleanup writes to the old room", async () => {
+        expect(await leaveFor(null)).toEqual({ friend: ["old sits", "old stands"], own: [], failed: [] });
       });
     });
 
@@ -302,13 +313,15 @@ describe.each(Object.keys(routers))("a router that %s", (router) => {
     });
   });
 
-  // The new page may get the same `cluster` as the job, because the job's component never mounted.
-  test("a job that a suspended part of the old page has begun does not write to the new room", async () => {
+  test.each([
+    ["has already called", (cluster) => cluster.get("title").catch(() => {})],
+    ["has not yet called", () => {}],
+  ])("a suspended part of the old page that %s its cluster does not write to the new room", async (_, begin) => {
     const never = new Promise(() => {});
     let jobsCluster, addPart;
     function Job() {
       const { cluster } = useRoom();
-      if (!jobsCluster) (jobsCluster = cluster).get("title").catch(() => {});
+      if (!jobsCluster) begin((jobsCluster = cluster));
       use(never);
     }
     function Old() {

@@ -1,8 +1,8 @@
-// React may render a component several times before it mounts. Below <RoomProvider invitation>, each attempt must get
-// the same `cluster`, or a program that compares or caches by it never finishes. TestComponentsInVitest runs this.
+// Below <RoomProvider invitation>, a hook keeps its `cluster` and its `dispatch` while it stays in one room. Otherwise a
+// program that compares them would render forever. TestComponentsInVitest runs this.
 
 import { waitFor } from "@testing-library/dom";
-import { Fragment, startTransition, StrictMode, Suspense, use, useEffect, useLayoutEffect, useState } from "react";
+import { Fragment, StrictMode, Suspense, use, useEffect, useLayoutEffect, useState } from "react";
 import { createRoot } from "react-dom/client";
 import { RoomProvider, useCluster, useMachine, useRoom } from "tabraft/react";
 import { createRoom } from "tabraft/testing";
@@ -21,8 +21,8 @@ let main, root;
 afterEach(() => root.unmount());
 const shows = (text) => until(() => expect(main.textContent).toBe(text));
 
-/** Renders a page with the component `First`. Once that page has joined, it returns a function that adds to it. */
-async function joinedPage({ Mode = Fragment, First = Fragment } = {}) {
+/** Renders a page. Once it has joined, it returns a function that adds to it. */
+async function joinedPage({ Mode = Fragment } = {}) {
   let cluster, add;
   function Page() {
     const [child, setChild] = useState();
@@ -34,26 +34,12 @@ async function joinedPage({ Mode = Fragment, First = Fragment } = {}) {
   root.render(
     <Mode>
       <RoomProvider invitation>
-        <First />
         <Page />
       </RoomProvider>
     </Mode>,
   );
   await until(() => expect(cluster).toBeDefined());
   return add;
-}
-
-/** Returns a component that suspends on a promise for each cluster, and the map of those promises. */
-function loader(useItsCluster) {
-  const loads = new Map();
-  function Loaded() {
-    const cluster = useItsCluster();
-    if (loads.size > 5) return "it keeps loading";
-    if (!loads.has(cluster)) loads.set(cluster, cluster.get("title"));
-    use(loads.get(cluster));
-    return "loaded";
-  }
-  return { Loaded, loads };
 }
 
 const hooks = {
@@ -64,37 +50,6 @@ const hooks = {
 
 describe.each(Object.keys(hooks))("the cluster of %s", (hook) => {
   const useItsCluster = hooks[hook];
-
-  test.each([
-    ["an update", Fragment, (update) => update()],
-    ["strict mode", StrictMode, (update) => update()],
-    ["a transition", Fragment, startTransition],
-  ])("loads a cached promise once in %s", async (_, Mode, schedule) => {
-    const add = await joinedPage({ Mode }),
-      { Loaded, loads } = loader(useItsCluster);
-    schedule(() =>
-      add(
-        <Suspense>
-          <Loaded />
-        </Suspense>,
-      ),
-    );
-    await until(() => expect(main.textContent).not.toBe(""));
-    expect([main.textContent, loads.size]).toEqual(["loaded", 1]);
-  });
-
-  test("loads a cached promise at most twice if the fallback has a hook", async () => {
-    const add = await joinedPage(),
-      { Loaded, loads } = loader(useItsCluster),
-      Fallback = () => void useRoom();
-    add(
-      <Suspense fallback={<Fallback />}>
-        <Loaded />
-      </Suspense>,
-    );
-    await until(() => expect(main.textContent).not.toBe(""));
-    expect(loads.size).toBeLessThanOrEqual(2);
-  });
 
   test.each([
     ["normally", Fragment],
@@ -146,29 +101,20 @@ test("dispatch can be compared while rendering", async () => {
   expect(main.textContent).toBe("shown");
 });
 
-test("hooks that mount together after the join have one cluster", async () => {
-  const clusters = new Set();
-  function User({ useItsCluster }) {
-    clusters.add(useItsCluster());
-    return "+";
+test("a promise that is cached by link loads once", async () => {
+  const loads = new Map();
+  function Loaded() {
+    const { cluster, link } = useRoom();
+    if (!loads.has(link)) loads.set(link, cluster.get("title"));
+    use(loads.get(link));
+    return "loaded";
   }
-  (await joinedPage())(Object.keys(hooks).map((hook) => <User key={hook} useItsCluster={hooks[hook]} />));
-  await shows("+++");
-  expect(clusters.size).toBe(1);
-});
-
-test("hooks that mount together can write although their options differ", async () => {
-  const useWithOptions = () => useCluster("title", { storage: "tabraft" })[1],
-    clusters = [];
-  let isOpen = false;
-  const First = () => void (isOpen = useWithOptions() !== undefined),
-    add = await joinedPage({ First });
-  await until(() => expect(isOpen).toBe(true));
-  function Both() {
-    clusters.push(useWithOptions(), useRoom().cluster);
-    return "shown";
-  }
-  add(<Both />);
-  await shows("shown");
-  for (const cluster of clusters) await cluster.put("title", "written");
+  const add = await joinedPage({ Mode: StrictMode });
+  add(
+    <Suspense>
+      <Loaded />
+    </Suspense>,
+  );
+  await shows("loaded");
+  expect(loads.size).toBe(1);
 });

@@ -1,35 +1,20 @@
-// The `cluster` of hooks below <RoomProvider invitation>. Its calls go where their bindings say: see binding.ts.
+// The `cluster` of a hook below <RoomProvider invitation>. Its calls go where the hook's binding says: see binding.ts.
 
 import type { Definition, Machine, Tabraft } from "tabraft";
-import type { Group } from "./binding";
+import type { Binding } from "./binding";
 import { hasLeft } from "./dispatch";
 import { hold, isOpen } from "./resources";
-import type { RoomSource } from "./sources";
 
 type Methods = Record<string, (...args: unknown[]) => unknown>;
 
-/** `source` is the room of `cluster`, and `isObsolete` reports whether the address names another. */
-export function boundCluster(cluster: Tabraft, source: RoomSource, group: Group, isObsolete: () => boolean): Tabraft {
-  const { key } = source;
-  let wasCalledBeforeMount = false;
-
-  /** A call before the mount may come from a suspended part of the old page, so the object then stays in its room. */
-  function target(): RoomSource | undefined {
-    if (group.members.size === 0) {
-      wasCalledBeforeMount = true;
-      return isObsolete() ? undefined : source;
-    }
-    const room = group.target();
-    return wasCalledBeforeMount && room?.key !== key ? undefined : room;
-  }
-
+/** `key` is that of the room of `cluster`. */
+export function boundCluster(cluster: Tabraft, key: string, binding: Binding): Tabraft {
   /** Calls a method. In another room than that of `cluster`, the result is always a promise. */
   function call(name: string, args: unknown[]): unknown {
-    const room = target(),
-      callOn = (joined: object) => (joined as Methods)[name]!(...args);
+    const room = binding.target(),
+      callOn = (target: object) => (target as Methods)[name]!(...args);
     if (room?.key === key) return callOn(cluster);
-    const isUnmounted = [...group.members].every((member) => member.isUnmounted);
-    if (!room || (isUnmounted && !isOpen(room))) return Promise.reject(hasLeft());
+    if (!room || (binding.isUnmounted && !isOpen(room))) return Promise.reject(hasLeft());
     const { handle, release } = hold(room);
     return handle.joined.then(callOn).finally(release);
   }
@@ -46,7 +31,7 @@ export function boundCluster(cluster: Tabraft, source: RoomSource, group: Group,
   function machine<S, A>(name: string, definition: Definition<S, A>): Machine<S, A> {
     const opened = cluster.machine(name, definition),
       { dispatch } = opened,
-      mayWrite = () => target()?.key === key;
+      mayWrite = () => binding.target()?.key === key;
     if (!mayWrite()) opened.close();
     return Object.assign(opened, {
       dispatch: (action: A) => (mayWrite() ? dispatch(action) : Promise.reject(hasLeft())),

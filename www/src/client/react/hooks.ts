@@ -54,13 +54,12 @@ function useHookRoom(own?: Options) {
     routing = own?.room === undefined ? provision.routing : undefined,
     source = sourceOf(provision, wanted, own),
     { room, isObsolete } = useRoomView(source, routing?.address, wanted),
-    joined = room.cluster,
-    binding = useBinding(routing, wanted, (invitation) => sourceOf(provision, invitation, own), joined !== undefined),
-    { group } = binding;
-  if (routing && joined && !group.clusters.has(joined)) {
-    group.clusters.set(joined, boundCluster(joined, source, group, isObsolete));
-  }
-  return { room, cluster: routing && joined ? group.clusters.get(joined) : joined, binding, isObsolete };
+    binding = useBinding(routing, wanted, (invitation) => sourceOf(provision, invitation, own));
+  const cluster = useMemo(
+    () => (routing && room.cluster ? boundCluster(room.cluster, source.key, binding) : room.cluster),
+    [room.cluster, binding],
+  );
+  return { room, cluster, binding, isObsolete };
 }
 
 /** Joins a room while the provider is mounted. */
