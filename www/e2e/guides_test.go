@@ -145,12 +145,11 @@ func TestConsoleExamples(t *testing.T) {
 	waitTrue(t, simulator, "one crashed server", spreadTimeout, "stage.state().servers.filter((s) => !s.up).length === 1")
 }
 
-func TestFormerAddressesAndSearchOfTheManual(t *testing.T) {
+func TestSearchOfTheManual(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	tb := startBrowser(t, browserOptions{}).open(staticFiles(t) + "docs/go/#backup")
-	waitTrue(t, tb, "the new page", loadTimeout, `location.href.endsWith("/docs/operate/cluster/#back-up-and-restore") &&
-		document.querySelector("manual-search input") !== null`)
+	tb := startBrowser(t, browserOptions{}).open(staticFiles(t) + "docs/operate/cluster/")
+	waitTrue(t, tb, "the search field", loadTimeout, `document.querySelector("manual-search input") !== null`)
 	tb.press("/guarantees")
 	waitText(t, tb, "#search-results", "Guarantees and failure model", spreadTimeout)
 	tb.press("\r")

@@ -70,8 +70,8 @@ type manualPage struct {
 var markdown = goldmark.New(goldmark.WithExtensions(extension.GFM),
 	goldmark.WithParserOptions(parser.WithAutoHeadingID()))
 
-// findManual returns the chapters, the redirects and the search index. Documents in the repository's root, such as
-// SECURITY.md, are chapters too if the table of contents lists them.
+// findManual returns the chapters and the search index. Documents in the repository's root, such as SECURITY.md, are
+// chapters too if the table of contents lists them.
 func findManual(folder string) ([]page, error) {
 	all := make(manual)
 	err := fs.WalkDir(os.DirFS(folder), ".", func(name string, _ fs.DirEntry, err error) error {
@@ -90,11 +90,11 @@ func findManual(folder string) ([]page, error) {
 			}
 		}
 	}
-	pages, err := findRedirects(folder, all)
+	var pages []page
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		pages = append(pages, all[name])
 	}
-	return append(pages, searchIndex(all)), err
+	return append(pages, searchIndex(all)), nil
 }
 
 func (all manual) read(folder, name string) (err error) {

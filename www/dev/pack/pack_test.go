@@ -214,26 +214,19 @@ func TestManualRewritesGitHubLinks(t *testing.T) {
 	}
 }
 
-func TestManualHasRedirectsAndSearchIndex(t *testing.T) {
+func TestManualHasTopLevelDocumentsAndSearchIndex(t *testing.T) {
 	o := sources(t)
-	writeFile(t, o.src, "manual/moved.html", `{{root}}{{.Target}} {{.Fragments}}`)
 	writeFile(t, o.docs, "README.md", "# Manual\n\n[Security](../../SECURITY.md)")
 	writeFile(t, o.docs, "../../SECURITY.md", "# Security\n\n[reads](www/docs/build/api.md#reads) in [code](raft)")
 	writeFile(t, o.docs, "build/api.md", "# API\n\n## Reads\n\nThey are\n`linearizable`.")
-	writeFile(t, o.docs, "moved.txt", "api build/api.md\napi#looking build/api.md#reads\n")
 	files := pack(t, o)
 	for file, want := range map[string]string{
-		"docs/api/index.html":                "./../../docs/build/api/ map[looking:docs/build/api/#reads]",
 		"docs/internals/security/index.html": `<a href="./../../../docs/build/api/#reads">reads</a> in code</p>`,
 		"docs/search.json":                   `"address":"docs/build/api/#reads","text":"They are linearizable. "`,
 	} {
 		if !strings.Contains(files[file], want) {
 			t.Errorf("%s lacks %s:\n%s", file, want, files[file])
 		}
-	}
-	writeFile(t, o.docs, "moved.txt", "api build/api.md#gone\n")
-	if err := run(o); err == nil || !strings.Contains(err.Error(), "gone") {
-		t.Errorf("a redirect to a missing heading: %v", err)
 	}
 }
 
