@@ -69,16 +69,6 @@ export function quizzesOf({ said }: Pick<ClassState, "said">): string[] {
   return readQuizzes(`${getValue(said, "exams")} ${readQuiz(getValue(said, "exam"))?.at ?? ""}`);
 }
 
-/** Returns the quizzes that a copy of a class may not have in its list. Earlier versions lost some, or had no list. */
-export function findQuizzes({ said, people }: ClassState): string[] {
-  const last = readQuiz(getValue(said, "exam"))?.at;
-  if (last === undefined) return [];
-  const students = Object.values(people);
-  const archived = students.flatMap((facts) => Object.keys(facts).filter(isResult).map(quizOfKey));
-  const reported = said["exams"] ? [] : students.map(latestQuizOf).filter((quiz) => Number(quiz) < last);
-  return [...new Set([...archived, ...reported, String(last)])];
-}
-
 /** Returns the quiz of a student's latest result, or "". */
 export function latestQuizOf(facts: Facts): string {
   return readResult(getValue(facts, "exam"))?.test ?? "";

@@ -5,6 +5,7 @@ import { readQuiz } from "./quiz";
 import { maxFacts, merge, put, readFacts, renew, resultPrefix, getValue, select, timeOf } from "./facts";
 import { claimName, nameOf } from "./labels";
 import { studentKeys, type StudentMessage, type TeacherMessage } from "./member";
+import { mergeStoredClass } from "./migrate";
 import { normalizeName } from "./names";
 import type { Peer } from "./peer";
 import { protocol } from "./protocol";
@@ -40,8 +41,15 @@ export class Roster {
     this.add(stored);
   }
 
-  /** Merges another copy of the class, or a part of one, into this one. */
-  add(more: ClassState): void {
+  /** Merges a stored copy of the class into this one. */
+  add(stored: ClassState): void {
+    const { said, people } = mergeStoredClass(this, stored);
+    this.said = said;
+    this.people = people;
+  }
+
+  /** Merges the facts of a message or of a command. */
+  #merge(more: ClassState): void {
     const { said, people } = mergeClass(this, more);
     this.said = said;
     this.people = people;
@@ -84,7 +92,7 @@ export class Roster {
     // Time without progress counts from the arrival, so that nobody is "stuck" since last week's class.
     const arrives = !this.#pages.has(id) && Object.values(known).every((fact) => now - timeOf(fact, now) > sessionGap);
     const claim = claimName(this.people, id, nameOf(id, merge(known, told)), now);
-    this.add({ said: {}, people: { [id]: { ...this.#admitted(known, told, papers), ...claim } } });
+    this.#merge({ said: {}, people: { [id]: { ...this.#admitted(known, told, papers), ...claim } } });
     if (absent === true) return { ...this.messageFor(id, now), gotAbsent: true };
     if (arrives) this.#setFact(id, ".came", "", now);
     this.#pages.set(id, (this.#pages.get(id) ?? new Map<string, boolean>()).set(incarnation, phone === true));
@@ -151,7 +159,7 @@ export class Roster {
     if (key === "go") this.#invited.clear();
     // A repeated navigation command is a new one.
     const write = key === "go" ? renew : put;
-    this.add({ said: write(this.said, key, what, now), people: {} });
+    this.#merge({ said: write(this.said, key, what, now), people: {} });
   }
 
   /** Renames a row, also on its student's pages. Rows that were merged into it keep their names for an undo. */
@@ -161,7 +169,7 @@ export class Roster {
     if (tidy === "" || tidy === getValue(shown, "name")) return;
     const renamed = select(renew(shown, "name", tidy, now), (key) => key === "name");
     const claim = claimName(this.people, id, nameOf(id, renamed), now);
-    this.add({ said: {}, people: { [id]: { ...renamed, ...claim } } });
+    this.#merge({ said: {}, people: { [id]: { ...renamed, ...claim } } });
   }
 
   /** Shows two rows as one. The facts of each stay apart. */

@@ -6,7 +6,8 @@ import { Database } from "../lab/workspace/indexed-db";
 import { maxFacts, readFacts } from "./facts";
 import { studentKeys, teacherKeys } from "./member";
 import { resultKeys } from "./marks";
-import { countStudents, mergeClass } from "./stored-class";
+import { mergeStoredClass } from "./migrate";
+import { countStudents } from "./stored-class";
 import type { ClassState, StoredClass } from "./state";
 import { codeOf, keysOf, readKey } from "./crypto";
 
@@ -121,7 +122,7 @@ export async function storeClass(kept: StoredClass, code: string): Promise<boole
 function writeMerged(kept: StoredClass, code: string): number | undefined {
   const name = `${key}.${code}`;
   const empty: ClassState = { said: {}, people: {} };
-  const text = writeClass({ ...kept, ...[kept, storedClass(code) ?? empty].reduce(mergeClass, empty) });
+  const text = writeClass({ ...kept, ...[kept, storedClass(code) ?? empty].reduce(mergeStoredClass, empty) });
   const before = remembered(name);
   remember(name, text);
   if (isInStorage(name, text)) return text.length;

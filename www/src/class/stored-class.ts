@@ -2,21 +2,21 @@
 
 import { ownValue } from "../ui/own";
 import { getValue, merge } from "./facts";
-import { claimName, nameOf } from "./labels";
-import { findQuizzes, isResult, quizzesOf, withResultArchived } from "./marks";
-import type { ClassState, Facts, People } from "./state";
+import { isResult, quizzesOf, withResultArchived } from "./marks";
+import { readQuiz } from "./quiz";
+import type { ClassState, People } from "./state";
 
 /** The maximum number of rows on the board. Only the teacher merges or removes a row, so those need no limit. */
 export const maxStudents = 500;
 
 /**
- * Merges a student's message, a command, another tab's storage or a saved file into a class. `more` may come from any
- * version. `state` is empty, or a result of this function.
+ * Merges a student's message, a command or another copy into a class. `state` is empty, or a result of this function.
+ * A stored copy goes through migrate.ts.
  */
 export function mergeClass(state: ClassState, more: ClassState): ClassState {
   let said = merge(state.said, more.said);
-  const found = findQuizzes(more);
-  if (found.length > 0) said = merge(said, { exams: [1, found.join(" ")] });
+  const current = readQuiz(getValue(more.said, "exam"));
+  if (current) said = merge(said, { exams: [1, String(current.at)] });
   const quizzes = quizzesOf({ said });
 
   const people = { ...state.people };
@@ -34,20 +34,11 @@ export function mergeClass(state: ClassState, more: ClassState): ClassState {
     if (!known && refused.has(id)) continue;
     people[id] = known ? merge(known, facts) : facts;
   }
-  claimOldNames(people, ids);
   return { said, people };
 }
 
-/** Earlier versions recorded no names, and numbered the namesakes on the board by their ids. Their labels stay. */
-function claimOldNames(people: Record<string, Facts>, ids: readonly string[]): void {
-  const isHidden = (id: string) => !hasRow(people, id);
-  const sorted = ids.filter((id) => people[id]).sort();
-  for (const id of [...sorted.filter((one) => !isHidden(one)), ...sorted.filter(isHidden)])
-    people[id] = merge(people[id]!, claimName(people, id, nameOf(id, people[id]!), 0));
-}
-
 /** Reports whether a student was neither removed nor merged into another row. */
-function hasRow(people: People, id: string): boolean {
+export function hasRow(people: People, id: string): boolean {
   return getValue(people[id]!, ".out") !== "yes" && rowOf(people, id) === id;
 }
 

@@ -8,6 +8,7 @@
 //   enrollment.ts   joining and leaving, also on a shared computer
 //   quiz.ts         a quiz's times; paper.ts has a student's answers, and result.ts what the teacher learns of them
 //   roster.ts       the teacher's state; stored-class.ts merges it, storage.ts saves it, and marks.ts has the marks
+//   migrate.ts      reads the classes that earlier releases have stored
 //   classroom.ts    the teacher's connection; signaling.ts and broker.ts are transports, and crypto.ts encrypts
 //   course.ts       the lessons, gaps and parts to which a class can be sent
 //   board.ts        derives the students' rows; standing.ts how far they have come, and help.ts who needs help
