@@ -9,7 +9,6 @@ import { Model } from "./model";
 import type { Problem, SourceFile } from "./editor/source";
 import { hasPassedPart } from "./results/next-step";
 import { resultsOf } from "./results/verdict";
-import type { StoredResult } from "./run/test-runs";
 import { writeArchive } from "./workspace/work";
 import type { Finding, Help, RunRequest } from "./protocol";
 
@@ -846,18 +845,6 @@ test("one pass counts as no fix only if its seed has failed before", async () =>
   assert.ok(!first.passedOnlyFailedSeed);
 });
 
-test("stored results without the seeds of passed runs can be restored", async () => {
-  const { model } = setUp(() => failed("vote-refused"));
-  await model.runs.run(model.runs.find("First")!, 7);
-  const [{ ended: _, ...old }] = model.runs.results as [StoredResult];
-  model.runs.restore([{ ...old, runs: 3, passed: 2, failing: [7] }]);
-  const first = model.runs.find("First")!;
-  assert.deepEqual(
-    [first.state, first.runs, first.passed, first.failing, model.runs.selected],
-    ["failed", 3, 2, [7], first],
-  );
-});
-
 test("the shortest failure is shown, and hints stay revealed while the same rule is broken", async () => {
   const lengths = [3000, 1000, 2000];
   const { model } = setUp(({ seed }) =>
@@ -1027,7 +1014,7 @@ test("the database and shards each keep their code, results and solved gaps, eve
   assert.deepEqual(programs, [["solved3"], ["solved4"]]);
   const { model: again } = setUp();
   again.files.replace(model.files.list, model.files.open);
-  again.runs.restore(model.runs.results);
+  again.runs.restore(model.runs.results, "");
   again.gaps.restore(model.gaps.kept);
   for (const [folder, number, part] of [
     ["kvraft", 3, "E"],

@@ -221,15 +221,15 @@ export class Runs {
     return [...new Set([...this.all, ...this.#files.present.flatMap((folder) => this.ofService(folder))])];
   }
 
-  /** Restores stored results. `selected` is the id of the test to show, which defaults to the first failed test. */
-  restore(results: readonly StoredResult[], selected?: string): void {
+  /** Restores stored results. `selected` is the id of the test to show, or "". */
+  restore(results: readonly StoredResult[], selected: string): void {
     this.clear();
     const unrestored = new Set(this.#everyTest); // two services can have a test with the same id
     for (const kept of results) {
       const runs = [...unrestored].find(({ test }) => test.id === kept.shown.test);
       if (runs && unrestored.delete(runs)) runs.restore(kept);
     }
-    this.#selected = selected === undefined ? this.chosen.find(({ state }) => state === "failed") : this.find(selected);
+    this.#selected = this.find(selected);
     this.changed.emit();
   }
 

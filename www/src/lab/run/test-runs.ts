@@ -5,16 +5,15 @@ import type { Files } from "../editor/files";
 import { hasProblem, isClean, type Outcome, type Program } from "./program";
 import type { Test } from "../protocol";
 
-/** A test's stored results, without timelines, reports and output. Earlier versions did not store the seeds of passed
- * runs. */
+/** A test's stored results, without timelines, reports and output. */
 export interface StoredResult {
   shown: Outcome;
   runs: number;
   passed: number;
   failing: number[];
   earlier: boolean;
-  ended?: Run[];
-  trials?: string[];
+  ended: Run[];
+  trials: string[];
 }
 
 /** A run that has ended. */
@@ -164,14 +163,11 @@ export class TestRuns {
   }
 
   /** Restores stored results. */
-  restore({ shown, passed, failing, earlier, ended, trials }: StoredResult): void {
+  restore({ shown, failing, earlier, ended, trials }: StoredResult): void {
     this.trials = new Set(trials);
     this.#failedSeeds = new Set(failing);
-    const passes = Array.from({ length: passed }, () => ({ seed: 0, passed: true })); // their seeds are not known
-    this.ended = ended ?? [...failing.map((seed) => ({ seed, passed: false })), ...passes];
-    // Earlier versions stored a pass with a finding as "failed".
-    this.shown =
-      shown.verdict === "failed" && shown.course === "passed" ? { ...shown, verdict: "passed", beyond: true } : shown;
+    this.ended = ended;
+    this.shown = shown;
     this.#text = earlier ? "" : this.files.buildOf(this.folder).text;
     this.changed.emit();
   }

@@ -19,7 +19,8 @@ function useStorage(quota: number): Map<string, string> {
 }
 
 function workOf(length: number): Stored {
-  return { files: [{ name: "raft.go", text: "x".repeat(length) }], open: "raft.go", results: [], page: 1 };
+  const files = [{ name: "raft.go", text: "x".repeat(length) }];
+  return { files, open: "raft.go", results: [], selected: "", linked: {}, page: 1, firstSave: 1, saves: [1] };
 }
 
 test("work that does not fit leaves a mark, and no outdated copy", () => {

@@ -2,6 +2,7 @@
 // localStorage. Work that does not fit leaves an empty value, so that its loss is not taken for a first visit.
 
 import { remembered, rememberedAs, spareCopyKey } from "../../client/web-storage";
+import { migrateStored, type AnyStored } from "./migrate";
 import type { Stored } from "./stored-work";
 
 /** In characters. It is a tenth of Chromium's localStorage, and about ten times a finished Raft. */
@@ -29,6 +30,6 @@ export function hadWork(): boolean {
 }
 
 export function readSpareCopy(): Stored | undefined {
-  const copy = rememberedAs<Partial<Stored>>(spareCopyKey, {});
-  return Array.isArray(copy.files) ? (copy as Stored) : undefined;
+  const copy = rememberedAs<Partial<AnyStored>>(spareCopyKey, {});
+  return Array.isArray(copy.files) ? migrateStored(copy as AnyStored) : undefined;
 }

@@ -1,4 +1,4 @@
-// The types of a student's work, as work-store.ts and spare-copy.ts store it.
+// The types of a student's work, as work-store.ts and spare-copy.ts store it. migrate.ts reads its earlier forms.
 
 import type { EditedFile } from "../editor/files";
 import type { KeptGaps } from "../gaps/gaps";
@@ -8,29 +8,29 @@ import type { LinkedCode } from "./linked-code";
 export interface Work {
   files: EditedFile[];
   open: string;
-  /** The folder of the active service. Older versions kept only one service, and did not store this. */
+  /** The folder of the active service. If it is unset, the files decide. */
   service?: string;
   /** The results of the tests. */
   results: StoredResult[];
-  /** The id of the test whose result is shown, or "". Older versions did not store it. */
-  selected?: string;
-  /** The progress in the gaps. Older versions did not store it. */
+  /** The id of the test whose result is shown, or "". */
+  selected: string;
+  /** The progress in the gaps. If it is unset, it is derived from the code: see Gaps.restore. */
   gaps?: KeptGaps;
   /** The time at which all files were last replaced, in ms since 1970, and the notice that was shown. */
   replaced?: { at: number; words: string };
-  /** The code that came from links. Older versions did not store it. */
-  linked?: LinkedCode;
+  /** The code that came from links. */
+  linked: LinkedCode;
 }
 
 /** The stored work, and the id of the page that stored it. */
 export interface Stored extends Work {
   page: number;
-  /** The id of the first save into the empty store. Older versions did not store it. */
-  firstSave?: number;
+  /** The id of the first save into the empty store, or 0 if that is not known. */
+  firstSave: number;
   /** The ids of the latest saves, by which a page finds out whether a save before its reload has completed. */
-  saves?: number[];
+  saves: number[];
   /** The latest conflict between two tabs. */
   conflict?: { id: number; files: string[] };
-  /** When the files last changed, in ms since 1970. Older versions did not store it. */
+  /** When the files last changed, in ms since 1970, if that is known. */
   editedAt?: number;
 }

@@ -3,6 +3,7 @@ import { mock, test } from "node:test";
 
 import { Files } from "../editor/files";
 import type { StoredResult } from "../run/test-runs";
+import { migrateStored } from "./migrate";
 import { endedSitting } from "./sittings";
 import { Sync } from "./sync";
 import { writeArchive } from "./work";
@@ -54,7 +55,7 @@ class Tab {
     this.sync = new Sync(
       { update: (change) => store.update((stored) => (this.closed ? undefined : change(stored))) },
       {
-        work: () => ({ files: this.files.list, open: "", results: this.results }),
+        work: () => ({ files: this.files.list, open: "", results: this.results, selected: "", linked: {} }),
         show: (files) => this.files.update(files),
         endedSitting: (stored) => endedSitting(stored, lab),
         versionsAdded: () => undefined,
@@ -140,7 +141,7 @@ test("the work that an older page left at a reload is merged", async () => {
     const files = (text: string) => [{ name: "raft.go", text }];
     const store = new Store(),
       tab = new Tab(store);
-    store.work = { files: files(theirs), open: "", results: [], page: 2 };
+    store.work = migrateStored({ files: files(theirs), open: "", results: [], page: 2 });
     tab.files.replace(files(mine));
     tab.sync.known = { page: 1, text: writeArchive(files("old")) };
     void tab.sync.run(false);

@@ -55,7 +55,7 @@ export class Sync {
   setBase(files: readonly SourceFile[], from?: Stored): void {
     const base = files.map(({ name, text }) => ({ name, text }));
     this.known = { page: this.known.page, text: writeArchive(base), base };
-    if (from) this.known.firstSave = from.firstSave ?? 0;
+    if (from) this.known.firstSave = from.firstSave;
   }
 
   /**
@@ -79,7 +79,7 @@ export class Sync {
       const saves = [...(stored?.saves ?? []).slice(1 - maxSaves), id];
       const isEdit = !stored || text !== this.known.text;
       const editedAt = isEdit ? Date.now() : stored.editedAt;
-      const firstSave = stored ? (stored.firstSave ?? 0) : id;
+      const firstSave = stored ? stored.firstSave : id;
       saved = { ...this.page.work(), page: this.known.page, firstSave, saves, ...(conflict && { conflict }) };
       if (editedAt !== undefined) saved.editedAt = editedAt;
       if (conflicts.length === 0) {
@@ -103,9 +103,10 @@ export class Sync {
 
   #base(stored: Stored, mine: readonly SourceFile[]): readonly SourceFile[] {
     const { page, text, base, firstSave, pending } = this.known;
-    if (pending && stored.saves?.includes(pending.id)) return pending.files;
+    if (pending && stored.saves.includes(pending.id)) return pending.files;
     if (firstSave !== undefined && stored.firstSave && stored.firstSave !== firstSave) return [];
     if (base) return base;
+    // The stash of an earlier release has only the text of its base.
     if (stored.page === page || text === writeArchive(stored.files)) return stored.files;
     return text === writeArchive(mine) ? mine : [];
   }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { displacedService, fromLink, latestPass, repeats, surplus } from "./work-store";
+import { fromLink, latestPass, repeats, surplus } from "./work-store";
 
 const archive = (text: string) => `-- raft.go --\n${text}\n`;
 
@@ -13,22 +13,6 @@ test("earlier passes are deleted first, and the latest pass of a part never", ()
     part: ["A", "", "B", "B"][at] ?? "",
   }));
   assert.deepEqual(surplus(all), [all[2], all[1]]);
-});
-
-test("a service that an older page set aside is recovered, unless the student chose to replace it", () => {
-  const version = (why: string, folder: string) => ({
-    at: 0,
-    why,
-    archive: `${archive("")}-- ${folder}/client.go --\n`,
-  });
-  const versions = [
-    version("before part E was reset", "kvraft"),
-    version("before a database with six gaps", "shardkv1"),
-    version("before shards, with 5 gaps", "kvraft"),
-  ];
-  assert.equal(displacedService(versions, "kvraft"), versions[2]);
-  assert.equal(displacedService(versions, "shardkv1"), versions[1]);
-  assert.equal(displacedService(versions.slice(0, 2), "kvraft"), undefined);
 });
 
 test("a pass from before a fresh start is not the present student's", () => {

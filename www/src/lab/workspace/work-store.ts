@@ -9,6 +9,7 @@
 // spare-copy.ts.
 
 import { Database } from "./indexed-db";
+import { migrateStored, migrateWork, type AnyStored } from "./migrate";
 import { hadWork, readSpareCopy, writeSpareCopy } from "./spare-copy";
 import type { SourceFile } from "../editor/source";
 import type { Stored, Work } from "./stored-work";
@@ -36,15 +37,6 @@ export const fromLink = "from a link";
  * explained, the work must stay as it is.
  */
 export type Backup = "kept" | "not needed" | "refused";
-
-/** Returns the newest version in which a service was set aside. Older versions of the page kept one service at a time:
- * opening another one moved all files into a version, named after the title of the new service. */
-export function displacedService(versions: readonly Version[], folder: string): Version | undefined {
-  return versions.find(
-    ({ why, archive }) =>
-      /^before (a database|shards,|the newest course's) /.test(why) && archive.includes(`\n-- ${folder}/`),
-  );
-}
 
 /** Returns the newest version that has passed a part. Those from before the time `since` are another student's. */
 export function latestPass(versions: readonly Version[], part: string, since: number): Version | undefined {
@@ -80,7 +72,8 @@ export interface Stash {
 
 /** Returns the work that the previous page in this tab has left. */
 export function stashed(): Stash | null {
-  return JSON.parse(sessionStorage.getItem(stashKey) ?? "null") as Stash | null;
+  const left = JSON.parse(sessionStorage.getItem(stashKey) ?? "null") as Stash | null;
+  return left && { ...left, work: migrateWork(left.work) };
 }
 
 /** Saves the work synchronously, for the next page in this tab. With null, it deletes that copy. */
@@ -125,7 +118,7 @@ export class WorkStore implements SharedStore {
     await this.#database.run("readwrite", (store) => {
       const request = store.get("now");
       request.onsuccess = () => {
-        const found = request.result as Stored | undefined,
+        const found = workIn(request),
           stored = this.#orCopy(found);
         const { work = stored, versions = [] } = change(stored) ?? {};
         if (!work) return;
@@ -161,11 +154,17 @@ export class WorkStore implements SharedStore {
     await this.#database.run("readonly", (store) => {
       const request = store.get("now");
       request.onsuccess = () => {
-        found = this.#orCopy(request.result as typeof found);
+        found = this.#orCopy(workIn(request));
       };
     });
     return found;
   }
+}
+
+/** Returns the work that a request for "now" has found. */
+function workIn(request: IDBRequest): Stored | undefined {
+  const found = request.result as AnyStored | undefined;
+  return found && migrateStored(found);
 }
 
 function putVersions(store: IDBObjectStore, added: readonly Version[]): void {

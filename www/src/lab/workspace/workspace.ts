@@ -15,6 +15,7 @@ import { follow } from "./follow";
 import { showIntroduction } from "../gaps/introduction";
 import { type LinkedCode, unedited, withLink } from "./linked-code";
 import { lossNotice } from "./loss-notice";
+import { displacedService } from "./migrate";
 import type { Model } from "../model";
 import { folderOfGap, guidedServices, partOf } from "../gaps/services";
 import type { Reader } from "./reader";
@@ -23,7 +24,7 @@ import { pack, withGapsNote, writeArchive } from "./work";
 import { endedSitting } from "./sittings";
 import { Sync } from "./sync";
 import { fileOfMake } from "./whole-raft";
-import { type Backup, displacedService, fromLink, stash, stashed, type Version, WorkStore } from "./work-store";
+import { type Backup, fromLink, stash, stashed, type Version, WorkStore } from "./work-store";
 import type { Stored, Work } from "./stored-work";
 import type { Lab } from "../protocol";
 
@@ -212,7 +213,7 @@ export class Workspace {
     this.model.runs.restore(work.results, work.selected);
     this.model.gaps.restore(work.gaps);
     this.#replaced = work.replaced;
-    this.#linked = work.linked ?? {};
+    this.#linked = work.linked;
   }
 
   /** Schedules a save. */
