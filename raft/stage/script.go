@@ -131,9 +131,6 @@ func parse(line string) (args, error) {
 		switch {
 		case a.name == "":
 			a.name = word
-			if word == "flaw" { // the deprecated name, which older links and scripts use
-				a.name = "bug"
-			}
 		case valued && a.name != "propose" && a.name != "ask": // propose and ask take any text, even with a =
 			a.values[name] = strings.Trim(value, "()")
 		case word[0] == '@':

@@ -263,13 +263,6 @@ func TestRandomCommands(t *testing.T) {
 	}
 }
 
-// Older links and scripts use the name "flaw" for the command "bug".
-func TestFlawIsAnAliasOfBug(t *testing.T) {
-	if s := openScenario(t, "new 1 2 3\nflaw read-at-once"); !s.bugs[readAtOnce] {
-		t.Error("the bug was not injected")
-	}
-}
-
 func TestScenarioMayHaveAnyLineEnds(t *testing.T) {
 	const text = "# A comment\nnew 1 2 3\n----\noutput\n\nplay 1s\n"
 	for _, end := range []string{"\n", "\r\n", "\r"} {

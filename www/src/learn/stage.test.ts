@@ -101,6 +101,12 @@ test("lessons number servers from S0, and other scenarios do so only if their li
   assert.match(await stage.link(), /&first=0/);
 });
 
+test("a link of an earlier release opens with the current names of its commands", async () => {
+  const worker = new FakeWorker();
+  await new Stage(worker as unknown as Worker).open(`#s=${await pack("new 1 2\nflaw read-at-once\n")}&at=5`);
+  assert.equal(worker.opened, "new 1 2\nbug read-at-once\n");
+});
+
 test("a caption keeps a lesson paused after the action that it waited for", async () => {
   const worker = new FakeWorker();
   const stage = new Stage(worker as unknown as Worker);

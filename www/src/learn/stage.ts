@@ -17,6 +17,7 @@ import { Requests } from "../client/requests";
 import { linkFields } from "../ui/link";
 import { loadProgram, loadScript } from "../client/program";
 import { pack, unpack } from "./link";
+import { migrateScenario } from "./migrate";
 import type { Answer, Call, Start } from "./stage.worker";
 
 /** URLs of the simulator's files. */
@@ -381,13 +382,13 @@ export class Stage {
         this.#picture = what.get("picture") === "logs" ? "logs" : "ring";
         await this.#call(named ? "story" : "lesson", lesson, named ?? "");
         opened = this.#describe(named, hash);
-        if (text) await this.#call("open", 0, text);
+        if (text) await this.#call("open", 0, migrateScenario(text));
         this.seek(at ? Number.parseFloat(at) : named ? 0 : this.timeline.end);
         if (!this.#lesson) this.begin = this.#at;
         const session = saved?.(lesson),
           left = snapshot?.lesson === lesson ? snapshot : undefined;
         if (session && (!left || left.again)) await this.#resume(linkFields(session));
-        if (left) await this.#restore(left);
+        if (left) await this.#restore({ ...left, text: migrateScenario(left.text) });
         return (opened = this.#describe(named, hash));
       } finally {
         if (opened === before.opened) this.#first = before.first; // there is no such lesson or scenario
@@ -410,7 +411,7 @@ export class Stage {
   }
 
   async #resume(session: Map<string, string>): Promise<void> {
-    await this.#call("open", 0, await unpack(session.get("s") ?? ""));
+    await this.#call("open", 0, migrateScenario(await unpack(session.get("s") ?? "")));
     this.seek(Number.parseFloat(session.get("at") ?? "Infinity"));
   }
 
