@@ -145,7 +145,6 @@ async function store({ page, head }: StoreRequest): Promise<void> {
       root + path,
       new Response(html.replace(/(?<=^<!doctype html>\s*<html) /i, " data-offline "), { headers }),
     );
-  if (path === "learn/") await caches.delete("tabraft-learn"); // left by earlier versions
   await prune(cache, assetsOf(head));
 }
 

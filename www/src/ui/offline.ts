@@ -26,12 +26,17 @@ export async function storeForOffline(): Promise<void> {
     const { installing, waiting, active } = await navigator.serviceWorker.register(script);
     const request: StoreRequest = { page: location.href, head: document.head.innerHTML };
     (installing ?? waiting ?? active)?.postMessage(request);
-    // Earlier versions registered a worker for /learn/ alone, whose narrower scope would take precedence.
-    const nearest = await navigator.serviceWorker.getRegistration();
-    if (nearest?.scope === at("learn/")) await nearest.unregister();
+    if (location.href.startsWith(at("learn/"))) await removeLearnWorker();
   } catch {
     // The browser forbids service workers, or there is no network. The page still works without offline support.
   }
+}
+
+/** Removes the worker and the cache that earlier releases had for /learn/. Its narrower scope would take precedence. */
+async function removeLearnWorker(): Promise<void> {
+  const nearest = await navigator.serviceWorker.getRegistration();
+  if (nearest?.scope === at("learn/")) await nearest.unregister();
+  await caches.delete("tabraft-learn");
 }
 
 /** Returns the attributes of the iframe in which the lab runs untrusted code.
