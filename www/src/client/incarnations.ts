@@ -22,8 +22,8 @@ export async function isLive(server: string): Promise<boolean> {
 
 /**
  * A tab may announce itself before it has acquired its lock, so a free lock is rechecked with exponential backoff
- * between these bounds, in milliseconds. Rechecking stops at the upper bound, because tabs of older versions never take
- * the lock.
+ * between these bounds, in milliseconds. Rechecking stops at the upper bound, because a tab that has ended before the
+ * first check never takes the lock.
  */
 const firstBackoff = 100;
 const maxBackoff = 10_000;

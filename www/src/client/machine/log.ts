@@ -10,7 +10,7 @@
 // Snapshots alternate between two slots, so the previous one stays intact until the next is complete. Servers only
 // store these keys and never run a reducer, so `tabraft peer` replicates a machine without knowing its definition.
 //
-// Older builds use the same layout, but ignore NOTES, references and the present/ keys.
+// The entries that earlier releases have stored may lack NOTES, and their snapshots may lack references.
 
 import type { Update } from "../store";
 import { byteLength } from "./json";
@@ -62,7 +62,7 @@ export interface Snapshot extends Omit<Position, "state"> {
   referenceParts?: number;
   /**
    * The number and the server of the last entry with an action, or "". Servers compare it to tell whether a history has
-   * writes of its own: see lastAction in wasm/tab/history.go. Older builds omit it.
+   * writes of its own: see lastAction in wasm/tab/history.go. Earlier releases did not store it.
    */
   lastAction?: string;
   /**

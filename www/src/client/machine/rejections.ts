@@ -35,7 +35,7 @@ export class Rejections<S> {
       this.last = { at, error: outcome.error };
     }
     if (isOwn && (rejected || notes?.rejected?.[0] === this.unreported?.[0])) this.unreported = rejected;
-    if (!isOwn && rejected && notes) this.#unconfirmed.set(at, { rejected, before }); // older builds send no notes
+    if (!isOwn && rejected && notes) this.#unconfirmed.set(at, { rejected, before }); // old entries have no notes
   }
 
   /**

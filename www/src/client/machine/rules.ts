@@ -62,7 +62,7 @@ export function applyEntry<S, A>(
       const random = randomOf(seed, seq + 1),
         context = { by, device, seq: seq + 1, version, random, shuffle: shuffleWith(random) },
         next = checkState(name, call(context), state);
-      state = notes ? checkLimits(next, state) : next; // older builds send no notes and had no limits
+      state = notes ? checkLimits(next, state) : next; // entries without notes were stored before the limits
       seq++;
       outcomes.push(keepsStates ? { state } : {});
     } catch (error) {

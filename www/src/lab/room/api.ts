@@ -53,7 +53,6 @@ export interface Operation extends ClientRequest {
   by: number;
   /**
    * While it is pending: the servers that the Clerk has called for it, and the one whose reply it waits for, or -1.
-   * Programs of older versions report neither.
    */
   asked?: number[];
   unanswered?: number;
