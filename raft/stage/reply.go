@@ -56,7 +56,7 @@ func (s *Story) reply(from int, out string, err error, verb string) string {
 	}
 	o.text("text", s.Text())
 	o.raw("lights", s.properties())
-	o.raw("flaws", s.bugList())
+	o.raw("bugs", s.bugList())
 	o.raw("branches", s.branchList())
 	done := make([]string, len(s.attempt.done))
 	for i, d := range s.attempt.done {

@@ -124,7 +124,7 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
   document.querySelector<StageRules>("stage-rules")!.start(player);
   player.watch(({ moment }) => panel.violated(moment.broken !== null));
   stage.listen(() => {
-    panel.markBugs(stage.flaws);
+    panel.markBugs(stage.bugs);
     if (!stage.opened) return; // until the next lesson is shown, no goal counts
     const isNew = stage.opened !== shown;
     if (isNew) {

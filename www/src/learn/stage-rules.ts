@@ -23,7 +23,7 @@ export class StageRules extends HTMLElement {
     this.#drawProperties(stage.lights); // names the button before the first frame
     player.watch(({ moment }) => {
       this.#drawProperties(stage.lights);
-      for (const bug of stage.flaws) {
+      for (const bug of stage.bugs) {
         const box = this.#boxes.get(bug.name) ?? this.#addBox(bug, player);
         box.checked = bug.on; // this also undoes a change that the simulator has refused
         box.disabled = moment.broken !== null;

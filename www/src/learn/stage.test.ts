@@ -56,7 +56,7 @@ class FakeWorker {
         out: text,
         text: "",
         lights: [],
-        flaws: [],
+        bugs: [],
         branches: [],
         done: [],
         stands: this.stands,

@@ -152,7 +152,7 @@ interface Reply {
   out: string;
   text: string;
   lights: Property[];
-  flaws: Bug[];
+  bugs: Bug[];
   branches: Branch[];
   /** For each goal of the lesson, whether it is reached. */
   done: boolean[];
@@ -206,11 +206,8 @@ export class Stage {
   readonly timeline: Timeline = { servers: [], events: [], end: 0 };
   /** The safety properties, and whether each one holds. */
   lights: readonly Property[] = [];
-  /**
-   * The bugs that can be injected. The property is called `flaws` to match the JSON field, and because scripts may use
-   * that name.
-   */
-  flaws: readonly Bug[] = [];
+  /** The bugs that can be injected. */
+  bugs: readonly Bug[] = [];
   /** The abandoned branches, newest first. */
   branches: readonly Branch[] = [];
   /** The lessons' titles and their stable ids: see raft/stage/lesson.go. */
@@ -571,7 +568,7 @@ export class Stage {
     this.stuck = reply.stuck;
     this.caption = reply.caption ?? "";
     this.lights = reply.lights;
-    this.flaws = reply.flaws;
+    this.bugs = reply.bugs;
     this.branches = reply.branches;
     this.#changed(reply.from);
     if (this.caption !== "") this.pause();
