@@ -1,5 +1,5 @@
-// Below <RoomProvider invitation>, a hook keeps its `cluster` and its `dispatch` while it stays in one room. Otherwise a
-// program that compares them would render forever. TestComponentsInVitest runs this.
+// Below <RoomProvider invitation>, a hook keeps its `cluster` and its `dispatch` while it stays in one room. Otherwise
+// a program that compares them would render forever. TestComponentsInVitest runs this.
 
 import { waitFor } from "@testing-library/dom";
 import { Fragment, StrictMode, Suspense, use, useEffect, useLayoutEffect, useState } from "react";
