@@ -146,9 +146,6 @@ func (c *gradedClass) writeTable(all []*grade.Scorecard) (*grade.Filled, error) 
 		}
 	}
 	c.printTable(name, filled)
-	if filled.Max == 0 {
-		fmt.Fprintf(c.out, "The column has %s.\n", c.scale(filled))
-	}
 	c.list("Already filled, and kept, although this run gives another grade "+
 		"(correct these cells yourself, or replace them all with -overwrite)", filled.Disagreements)
 	c.listRows(filled)

@@ -88,7 +88,7 @@ func TestPlanListsSubmissionsAndWritesNothing(t *testing.T) {
 	}
 }
 
-func TestPlanShowsACellAndTheFlagThatMakesAGuessExplicit(t *testing.T) {
+func TestPlanShowsACellAndNeedsTheMaximumOfAnOwnList(t *testing.T) {
 	const blackboard = "Last Name,First Name,Username,Lab 3 [Total Pts: 40 Percentage] |5\nDoe,Jane,jd,\n"
 	for _, c := range []struct{ table, cell, max string }{
 		{blackboard, `"100", which means 100 percent.`, ""},
@@ -98,16 +98,14 @@ func TestPlanShowsACellAndTheFlagThatMakesAGuessExplicit(t *testing.T) {
 	} {
 		dir := classFolder(t, map[string]string{"table.csv": c.table})
 		args := []string{"grade", "-plan", "-column", "Lab 3", "-table", filepath.Join(dir, "table.csv"), dir}
-		_, out, errs := lab(t, args...)
-		if !strings.Contains(out, c.cell) || strings.Contains(out, "pass -max "+c.max) != (c.max != "") {
+		if c.max != "" {
+			if status, out, errs := lab(t, args...); status == exitOK || !strings.Contains(errs, "such as -max") {
+				t.Errorf("without -max:\n%s%s%s", c.table, out, errs)
+			}
+			args = append(args, "-max", c.max)
+		}
+		if status, out, errs := lab(t, args...); status != exitOK || !strings.Contains(out, c.cell) {
 			t.Errorf("%s%s%s", c.table, out, errs)
-		}
-		if c.max == "" {
-			continue
-		}
-		_, out, errs = lab(t, append(args, "-max", c.max)...)
-		if !strings.Contains(out, c.cell) || strings.Contains(out, "deprecated") {
-			t.Errorf("with -max %s:\n%s%s%s", c.max, c.table, out, errs)
 		}
 	}
 }

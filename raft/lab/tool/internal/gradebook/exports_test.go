@@ -260,7 +260,7 @@ func TestEachExportIsFilledHoweverExcelSavedIt(t *testing.T) {
 				result = f.CSV
 			}
 			got, want := cellsOf(t, result), cellsOf(t, []byte(c.want))
-			if f.Export != c.export || f.IsGuess || got != want || f.says() != c.says {
+			if f.Export != c.export || got != want || f.says() != c.says {
 				t.Errorf("%s, %s: %q gives\n%s\nand says %q, want\n%s", c.export, variant, f.Export, got, f.says(), want)
 			}
 		}

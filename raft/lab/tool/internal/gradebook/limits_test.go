@@ -20,23 +20,10 @@ func TestLargeTablesAreReadOrRefusedBeforeAllocating(t *testing.T) {
 	} {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		_, err := FillTable([]byte(test.text), TableOptions{}, marks(t, "Ann, , 1"))
+		_, err := FillTable([]byte(test.text), TableOptions{Max: 50}, marks(t, "Ann, , 1"))
 		runtime.ReadMemStats(&after)
 		if allocated := after.TotalAlloc - before.TotalAlloc; !errors.Is(err, test.want) || allocated > 48<<20 {
 			t.Errorf("%s: %v, after allocating %d MiB", name, err, allocated>>20)
-		}
-	}
-}
-
-func TestUnclearMaximumIsAskedFor(t *testing.T) {
-	for _, table := range []string{
-		"Name,Lab 3 (50)\nAnn,\n", "Name,Lab 3/50\nAnn,\n", "Name,Lab 3 - 50 P.\nAnn,\n", "Name,Lab [0-15]\nAnn,\n",
-		"Name,Lab (out of 20)\nPoints possible,50\nAnn,\n", "Student,ID,Lab (4711)\nAnn,1,\n",
-	} {
-		_, err := FillTable([]byte(table), TableOptions{Column: "Lab"}, nil)
-		_, answered := FillTable([]byte(table), TableOptions{Column: "Lab", Max: 50}, nil)
-		if err == nil || !strings.Contains(err.Error(), "-max") || answered != nil {
-			t.Errorf("%q: %v; with -max: %v", table, err, answered)
 		}
 	}
 }

@@ -49,8 +49,34 @@ func (t *table) scaleFromExport(given float64) (err error) {
 	return nil
 }
 
+// scaleOwnList sets the scale of a teacher's own list. given is the teacher's maximum, or 0. It is required, because no
+// rule can tell the maximum in "Lab 3 / 50" from the year in "Lab 3 / 2026".
+func (t *table) scaleOwnList(given float64, all []*Grade) error {
+	// A row without a submission may hold a weight, so its percentage says nothing about the grades.
+	found, _ := t.match(all)
+	for i, row := range t.people {
+		if found[i] != nil && t.showsPercent(row) {
+			t.hasPercentCells = true
+		}
+	}
+	title := t.head[t.target]
+	if given == 0 {
+		example := "-max 40"
+		if t.hasPercentCells || isPercentTitle(title) {
+			example = "-max 100 for percent"
+		}
+		return fmt.Errorf("it is no known export of a platform, so pass the grade for full points in the column %q, "+
+			"such as %s", title, example)
+	}
+	t.maxGrade, t.maxSource, t.unit = given, "-max", inPoints
+	if t.hasPercentCells || given == 100 && isPercentTitle(title) {
+		t.unit = inPercent
+	}
+	return nil
+}
+
 // statedMaximum returns the maximum that an export states for the target column, and where. The platform knows none for
-// a column that the teacher has added, so that column's title counts, as in a teacher's own list.
+// a column that the teacher has added, so that column's title counts.
 func (t *table) statedMaximum() (most float64, source string, err error) {
 	most, err = t.export.maximum(t)
 	t.isAddedColumn = err != nil && !t.isPlatformsColumn()

@@ -1,6 +1,7 @@
 package gradebook
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -45,7 +46,9 @@ func TestColumnAddedToAnExportHasTheMaximumInItsTitle(t *testing.T) {
 		all := graded(t, c.download, c.metadata)
 		for title, want := range map[string]float64{
 			"Extra (out of 30)": 30, "Extra /30": 30, "Extra (max. 30)": 30, "Extra (30 points)": 30, "Extra (%)": 100,
-			"Score (out of 40)": 40, "Extra": 0, "Extra (max 2 late days)": 0,
+			"Score (out of 40)": 40, "Extra": 0, "Extra (max 2 late days)": 0, "Extra (20 %)": 0,
+			"Extra (max 40 pts) final": 40, "Extra (40 points total)": 40, "Extra out of 40 due in March": 40,
+			"Extra (max 40 incl. bonus)": 40, "Extra (teams of max. 3 students)": 0,
 		} {
 			table := strings.Replace(strings.ReplaceAll(c.table, "\n", ",\n"), ",\n", ","+title+"\n", 1)
 			f, err := FillTable([]byte(table), TableOptions{Column: title}, all)
@@ -63,6 +66,40 @@ func TestColumnAddedToAnExportHasTheMaximumInItsTitle(t *testing.T) {
 			if f.Max != 20 || f.Contradiction == "" {
 				t.Errorf("%s, %s, -max 20: %+v", c.export, title, f)
 			}
+		}
+	}
+}
+
+func TestOwnListIsRefusedWithoutItsMaximum(t *testing.T) {
+	for table, advice := range map[string]string{
+		"Name,Lab\nAnn,":                      "-max 40",
+		"Name,Lab (out of 20)\nAnn,":          "-max 40",
+		"Name,Lab (20 %)\nAnn,":               "-max 40",
+		"Name,Lab\nPoints possible,20\nAnn,":  "-max 40",
+		"Name,Lab,Max points\nAnn,,20":        "-max 40",
+		"Max points: 20\nName,Notes,Lab\nAnn": "-max 40",
+		"Name,Lab (%)\nAnn,":                  "-max 100 for percent",
+		"Name,Lab\nAnn,80%":                   "-max 100 for percent",
+	} {
+		all := marks(t, "Ann, , 25")
+		_, err := FillTable([]byte(table), TableOptions{Column: "Lab"}, all)
+		if !errors.Is(err, ErrTable) || !strings.HasSuffix(err.Error(), advice) {
+			t.Errorf("%q: %v, want the advice %s", table, err, advice)
+		}
+		if f, err := FillTable([]byte(table), TableOptions{Column: "Lab", Max: 30}, all); err != nil || f.Max != 30 {
+			t.Errorf("%q with -max 30: %+v, %v", table, f, err)
+		}
+	}
+}
+
+func TestExportWithoutItsMaximumIsRefused(t *testing.T) {
+	for table, column := range map[string]string{
+		"Student,ID,Lab (4711)\nAnn,1,\n": "Lab", "Identifier,Grade\nParticipant 1,\n": "",
+	} {
+		_, err := FillTable([]byte(table), TableOptions{Column: column}, nil)
+		_, answered := FillTable([]byte(table), TableOptions{Column: column, Max: 50}, nil)
+		if err == nil || !strings.Contains(err.Error(), "-max") || answered != nil {
+			t.Errorf("%q: %v; with -max: %v", table, err, answered)
 		}
 	}
 }

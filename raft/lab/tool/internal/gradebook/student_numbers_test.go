@@ -23,7 +23,7 @@ func gradeFolders(t *testing.T, names ...string) (all []*Grade) {
 		points[name] = float64(i + 1)
 	}
 	for _, s := range found(t, dir) {
-		all = append(all, &Grade{Identity: s.Identity, Points: points[s.Name]})
+		all = append(all, &Grade{Identity: s.Identity, Points: points[s.Name], MaxPoints: 50})
 	}
 	return all
 }
@@ -91,7 +91,7 @@ func TestStudentNumberInsideAName(t *testing.T) {
 		},
 	} {
 		list := notInInput.ReplaceAllString(c.table, "")
-		got, err := FillTable([]byte(list), TableOptions{}, gradeFolders(t, strings.Fields(c.folders)...))
+		got, err := FillTable([]byte(list), TableOptions{Max: 50}, gradeFolders(t, strings.Fields(c.folders)...))
 		if err != nil {
 			t.Errorf("%s: %v", claim, err)
 		} else if string(got.Table) != notInResult.ReplaceAllString(c.table, "") || got.says() != c.says {
@@ -109,7 +109,7 @@ func TestEastAsianEncodingsAreReadAndKept(t *testing.T) {
 	} {
 		list, err := page.NewEncoder().String(notInInput.ReplaceAllString(table, ""))
 		must.Succeed(t, err)
-		got, err := FillTable([]byte(list), TableOptions{}, gradeFolders(t, "7654321_raft"))
+		got, err := FillTable([]byte(list), TableOptions{Max: 50}, gradeFolders(t, "7654321_raft"))
 		must.Succeed(t, err)
 		if filled, _ := page.NewDecoder().Bytes(got.Table); string(filled) != notInResult.ReplaceAllString(table, "") {
 			t.Errorf("%v: %s", page, filled)
@@ -121,7 +121,7 @@ func TestUnrecognizedEncodingIsRefusedWithAdvice(t *testing.T) {
 	for _, table := range []string{"编号,结果\n7654321,\n", "编号,Grade\n1,\n"} {
 		list, err := simplifiedchinese.GBK.NewEncoder().String(table)
 		must.Succeed(t, err)
-		_, err = FillTable([]byte(list), TableOptions{}, gradeFolders(t, "7654321_raft"))
+		_, err = FillTable([]byte(list), TableOptions{Max: 50}, gradeFolders(t, "7654321_raft"))
 		if err == nil || !strings.Contains(err.Error(), "save it as .xlsx") {
 			t.Errorf("%q: %v", table, err)
 		}

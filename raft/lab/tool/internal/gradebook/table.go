@@ -1,7 +1,6 @@
 package gradebook
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -28,11 +27,11 @@ func Round(x float64) float64 { return float64(int64(x*100+0.5)) / 100 }
 // FormatNumber formats points without an exponent or trailing zeros.
 func FormatNumber(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
 
-// TableOptions override what FillTable detects. All are optional.
+// TableOptions override what FillTable detects.
 type TableOptions struct {
 	// Column is the name of the grade column, or a prefix of it. Sheet is the name of a workbook's sheet.
 	Column, Sheet string
-	// Max is the grade for full points, overriding the maximum in the table.
+	// Max is the grade for full points, overriding the maximum in an export. A teacher's own list requires it.
 	Max float64
 	// Overwrite replaces grades that are in the column already.
 	Overwrite bool
@@ -47,12 +46,11 @@ type Filled struct {
 	// Platform and Export, the name of its format, are empty for a teacher's own list. Format describes the file.
 	Platform       Platform
 	Export, Format string
-	// Column is the name of the filled column, and Max its grade for full points, or 0 if points are not scaled.
+	// Column is the name of the filled column, and Max its grade for full points.
 	Column string
 	Max    float64
-	// MaxSource says where Max was read. IsGuess is set if Max, or its absence, is a guess from a teacher's labels.
+	// MaxSource says where Max was read.
 	MaxSource string
-	IsGuess   bool
 	// Contradiction is a sentence that names the export's own maximum, if TableOptions.Max differs from it.
 	Contradiction string
 	// Example shows what a student would get for full points.
@@ -91,8 +89,7 @@ func FillTable(file []byte, o TableOptions, all []*Grade) (*Filled, error) {
 	}
 	f := &Filled{
 		Format: t.format, Column: t.head[t.target], Max: t.maxGrade, Rows: len(t.people), MaxSource: t.maxSource,
-		IsGuess: (t.export == nil || t.isAddedColumn) && o.Max == 0, Contradiction: t.contradiction,
-		isAddedColumn: t.isAddedColumn, overwrites: o.Overwrite,
+		Contradiction: t.contradiction, isAddedColumn: t.isAddedColumn, overwrites: o.Overwrite,
 	}
 	if t.export != nil {
 		f.Platform, f.Export, f.IsUpload = t.export.platform, t.export.name, t.export.upload != nil
@@ -125,7 +122,7 @@ func FillTable(file []byte, o TableOptions, all []*Grade) (*Filled, error) {
 			used[m] = true
 			changed := f.fill(t, row, m, o.Overwrite)
 			if len(edits) == 0 && (len(changed) > 0 || f.Example.Cell == "") { // prefer a cell that gets a grade
-				f.Example = t.example(row, m)
+				f.Example = t.example(row)
 			}
 			edits = append(edits, changed...)
 		}
@@ -157,7 +154,7 @@ func (f *Filled) fill(t *table, row int, m *Grade, overwrite bool) []edit {
 		return nil
 	}
 	points, old := m.Points, t.values(row)[t.target]
-	if t.maxGrade > 0 && m.MaxPoints > 0 {
+	if m.MaxPoints > 0 {
 		points = Round(points * t.maxGrade / m.MaxPoints)
 	}
 	if t.hasFormula(row, t.target) {
@@ -197,12 +194,12 @@ func (t *table) newEdit(row int, grade float64) edit {
 }
 
 // example returns the cell that a row would get if its submission had full points.
-func (t *table) example(row int, m *Grade) ExampleCell {
+func (t *table) example(row int) ExampleCell {
 	separator := t.separator
 	if t.export != nil && t.export.upload != nil {
 		separator = t.export.upload.separator(t)
 	}
-	e := t.newEdit(row, Round(cmp.Or(t.maxGrade, m.MaxPoints)))
+	e := t.newEdit(row, Round(t.maxGrade))
 	return ExampleCell{Student: t.describeRow(row), Cell: e.text(separator), Grade: e.points, Unit: t.unit}
 }
 

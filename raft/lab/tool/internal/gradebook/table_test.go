@@ -42,14 +42,17 @@ func marks(t *testing.T, lines string) (all []*Grade) {
 
 // tables has sample gradebooks of each platform. Angle brackets mark the expected grades. The test empties those cells
 // to make its input. Braces mark the cells that the result must omit.
-var tables = []struct{ name, column, marks, table, says string }{{
+var tables = []struct {
+	name, column, marks, table, says string
+	max                              float64 // 0 for an export
+}{{
 	name: "Moodle", marks: "Ana García López, 101, 43.75\nJane Doe, 8, 50",
 	says: "missing Participant 7 Max, the Second; unknown Jane Doe",
 	table: "\xef\xbb\xbf" + `Identifier,{"}Full name{"},Status,Grade,Maximum Grade,Last modified (grade)
 {"}Participant 101{"},Ana García López,"""Submitted""",<87.5>,100.00,-
 {"Participant 7","Max, the Second","No ""submission""",,100.00,-
 }`}, {
-	name: "GitHub Classroom's teams", column: "points_awarded", marks: "lab-3-red, , 50\nlab-3-blue, , 25",
+	name: "GitHub Classroom's teams", max: 50, column: "points_awarded", marks: "lab-3-red, , 50\nlab-3-blue, , 25",
 	says: "missing u4 u4@example.org",
 	table: `assignment_name,assignment_url,github_username,roster_identifier,student_repository_name,points_awarded
 Lab 3,https://example.org/a,u1,u1@example.org,lab-3-red,<50>
@@ -60,20 +63,20 @@ Lab 3,https://example.org/a,u4,u4@example.org,lab-3-green,
 	name: "Canvas with split names", column: "Lab 3", marks: "doejane, 55, 50\ndoejane, 56, 25",
 	table: "LastName,FirstName,ID,Section,Lab 3 (4711)\nPoints Possible,,,,10\nDoe,Jane,56,A,<5>\nDoe,Jane,55,A,<10>\n",
 }, {
-	name: "percent in the title", column: "Lab 3", marks: "Ann, , 25", table: "Name,Lab 3 (%)\nAnn,<50>\n",
+	name: "percent in the title", max: 100, column: "Lab 3", marks: "Ann, , 25", table: "Name,Lab 3 (%)\nAnn,<50>\n",
 }, {
-	name: "a weight in the title", column: "Lab 3", marks: "Ann, , 25", table: "Name,Lab 3 (20 %)\nAnn,<25>\n",
+	name: "a weight in the title", max: 50, column: "Lab 3", marks: "Ann, , 25", table: "Name,Lab 3 (20 %)\nAnn,<25>\n",
 }, {
-	name: "percent in the cells", column: "Lab 3", marks: "Ann, , 25\nBo, , 41",
+	name: "percent in the cells", max: 100, column: "Lab 3", marks: "Ann, , 25\nBo, , 41",
 	table: "Name,Lab 3\nAnn,<50%>\nBo,82%\n",
 }, {
-	name: "a row with the maxima", column: "Lab 3", marks: "Ann, , 25", says: "missing Total",
+	name: "a row with the maxima", max: 10, column: "Lab 3", marks: "Ann, , 25", says: "missing Max, Total",
 	table: "Login,Lab 2,Lab 3\nMax,50,10\nAnn,41,<5>\nTotal,91,\n",
 }, {
-	name: "a student called Max", column: "Lab 3", marks: "Ann, , 25", says: "missing Max",
+	name: "a student called Max", max: 50, column: "Lab 3", marks: "Ann, , 25", says: "missing Max",
 	table: "Name,Lab 2,Lab 3\nAnn,41,<25>\nMax,30,\n",
 }, {
-	name: "the maxima in the last row", column: "Lab 3", marks: "Ann, , 25",
+	name: "the maxima in the last row", max: 10, column: "Lab 3", marks: "Ann, , 25", says: "missing Max",
 	table: "Name,Lab 2,Lab 3\nAnn,41,<5>\nMax,50,10\n",
 }, {
 	name: "Moodle in German", marks: "Ana García López, 101, 43.75",
@@ -117,17 +120,17 @@ Points Possible,,50
 "Doe","Jane","4711","55","<50>"
 {"Doe","Jane","jdoe","4711",""
 }`}, {
-	name: "a team of Gradescope", column: "Points", marks: "Jane Doe and Rita Roe, submission_7, 7",
+	name: "a team of Gradescope", max: 50, column: "Points", marks: "Jane Doe and Rita Roe, submission_7, 7",
 	says: "missing Max Moe",
 	table: `First Name,Last Name,Points
 Jane,Doe,<7>
 Rita,Roe,<7>
 Max,Moe,
 `}, {
-	name: "a teacher's own list", marks: "Ju\u0308rgen Mu\u0308ller, , 12",
+	name: "a teacher's own list", max: 50, marks: "Ju\u0308rgen Mu\u0308ller, , 12",
 	table: "name,grade\r\nMüller Jürgen,<12>\r\n",
 }, {
-	name: "logins that look like Moodle's identifiers", marks: "Jane Doe, , 20\nRita Roe, , 10",
+	name: "logins that look like Moodle's identifiers", max: 50, marks: "Jane Doe, , 20\nRita Roe, , 10",
 	table: "Login,Name,Lab 1,Lab 2,Year,Grade\ns1201,Jane Doe,17,20,2026,<20>\ns1202,Rita Roe,11,20,2026,<10>\n",
 }, {
 	name: "Moodle's columns in another order", marks: "Jane Doe, 1201, 25",
@@ -136,20 +139,20 @@ Max,Moe,
 	name: "Canvas's columns in another order", column: "Lab 1", marks: "doejane, 55, 25",
 	table: "{Lab 10 (4),}Lab 1 (3),ID,Student\n{20,}100,,Points Possible\n{,}<50>,55,\"Doe, Jane\"\n",
 }, {
-	name: "titles, and names far apart", column: "Lab 3", marks: "Jane Doe, , 12.5\nRita Roe, , 50",
+	name: "titles, and names far apart", max: 10, column: "Lab 3", marks: "Jane Doe, , 12.5\nRita Roe, , 50",
 	table: "Lab 3;Spring\n# the \"final\n\nLast name;Partner name;First name;Lab 3 (out of 10)\n" +
 		"Doe;Rita Roe;Jane;<2,5>\nRoe;Jane Doe;Rita;<10>\n",
 }, {
-	name: "Excel's Windows encoding", marks: "Jürgen Šťastný, , 12",
+	name: "Excel's Windows encoding", max: 50, marks: "Jürgen Šťastný, , 12",
 	table: "name,grade\r\nJ\xfcrgen \x8a\x9dastn\xfd,<12>\r\n",
 }, {
-	name: "teams in a list", marks: "Team A, , 12", says: "missing Max",
+	name: "teams in a list", max: 50, marks: "Team A, , 12", says: "missing Max",
 	table: "Name,Team,Grade\nJane,Team A,<12>\nRita,Team A,<12>\nMax,Team B,\n",
 }, {
-	name: "GitHub Classroom", column: "points_awarded", marks: "ann, , 25", says: "missing bo",
+	name: "GitHub Classroom", max: 30, column: "points_awarded", marks: "ann, , 25", says: "missing bo",
 	table: "assignment_name,github_username,points_awarded,points_available\nlab-3,ann,<15>,30\nlab-3,bo,,30\n",
 }, {
-	name: "a comma without quotes", marks: "Jane, , 12\nRita, , 1",
+	name: "a comma without quotes", max: 50, marks: "Jane, , 12\nRita, , 1",
 	says:  "doubts Rita (the row has more cells than the header)",
 	table: "Name,Town,Grade,Remark\nJane,Bonn,<12>,\nRita,Paris,,Texas,\n",
 }}
@@ -159,8 +162,8 @@ var notInInput, notInResult = regexp.MustCompile("<[^>]*>|[{}]"), regexp.MustCom
 // Filling a platform's gradebook changes only the grades.
 func TestFillTable(t *testing.T) {
 	for _, test := range tables {
-		got, err := FillTable([]byte(notInInput.ReplaceAllString(test.table, "")), TableOptions{Column: test.column},
-			marks(t, test.marks))
+		got, err := FillTable([]byte(notInInput.ReplaceAllString(test.table, "")),
+			TableOptions{Column: test.column, Max: test.max}, marks(t, test.marks))
 		if err != nil {
 			t.Errorf("%s: %v", test.name, err)
 			continue
@@ -230,7 +233,8 @@ func TestMaximumWithThousands(t *testing.T) {
 	for _, table := range []string{
 		"Last Name\tFirst Name\tUsername\tLab [Total Pts: % Score] |1\nDoe\tJane\tjd\t\n",
 		"Student\tID\tLab (1)\nPoints Possible\t\t%\nJane Doe\t1\t\n",
-		"Name\tLab (out of %)\nJane Doe\t\n", "Name\tLab\tMax Points\nJane Doe\t\t%\n",
+		"Student\tID\tQuiz (1)\tLab (out of %)\nPoints Possible\t\t5\t\nJane Doe\t1\t\t\n",
+		"First Name\tLast Name\tSID\tEmail\tLab\tLab - Max Points\nJane\tDoe\t1\tjd@example.org\t\t%\n",
 	} {
 		for text, want := range map[string]float64{ // want is 0 if the text is rejected
 			"1,000.00": 1000, "1.000,5": 1000.5, "1\u00a0000": 1000, "1'200.00": 1200, "10.00000": 10, "0.125": 0.125,
@@ -249,10 +253,10 @@ func TestMaximumWithThousands(t *testing.T) {
 func TestTablesThatCannotBeFilled(t *testing.T) {
 	for table, column := range map[string]string{
 		"": "", "name\nJane\n": "", "a,b\n1,2\n": "", "Lab 1,Lab 2\n1,2\n": "lab", "Name,Note\nJane,\n": "",
-		"Identifier,Grade\nParticipant 1,\n": "", "Name,Lab 10\nJane,\n": "Lab 1",
-		"\xd0\xcf\x11\xe0": "", "sep=;\n": "",
+		"Name,Lab 10\nJane,\n": "Lab 1",
+		"\xd0\xcf\x11\xe0":     "", "sep=;\n": "",
 	} {
-		if _, err := FillTable([]byte(table), TableOptions{Column: column}, nil); !errors.Is(err, ErrTable) {
+		if _, err := FillTable([]byte(table), TableOptions{Column: column, Max: 50}, nil); !errors.Is(err, ErrTable) {
 			t.Errorf("%q: %v", table, err)
 		}
 	}
@@ -275,7 +279,7 @@ Participant 2,Rita Roe,,100.00
 		{"another number", worksheet, "Jane Doe, 3, 0\nRita Roe, 2, 0", "Participant 1 Jane Doe (perhaps Jane Doe)"},
 		{"another name", worksheet, "Team A, 1, 0\nRita Roe, 2, 0", "Participant 1 Jane Doe (perhaps Team A)"},
 	} {
-		got, err := FillTable([]byte(test.table), TableOptions{}, marks(t, test.marks))
+		got, err := FillTable([]byte(test.table), TableOptions{Max: 50}, marks(t, test.marks))
 		if err != nil || strings.Contains(string(got.Table), "Jane Doe,0") || got.says() != "doubts "+test.says {
 			t.Errorf("%s: %v\n%s\nsays %q", test.name, err, got.Table, got.says())
 		}
@@ -289,7 +293,7 @@ func TestIDWithoutItsLeadingZerosIsAmbiguous(t *testing.T) {
 	for _, m := range all {
 		m.platform = Folders
 	}
-	got, err := FillTable([]byte(list), TableOptions{}, all)
+	got, err := FillTable([]byte(list), TableOptions{Max: 50}, all)
 	must.Succeed(t, err)
 	if string(got.Table) != strings.Replace(list, "077,", "077,2", 1) ||
 		got.says() != "doubts 12345 (perhaps 0012345); missing 77" {
@@ -301,7 +305,7 @@ func TestFilledCellsStayUnlessAsked(t *testing.T) {
 	const list = "name,grade\nJane,3\nRita,7.0\nMax,-\nTom\nSue,1\n"
 	all := marks(t, "Jane, , 7\nRita, , 7\nMax, , 7\nTom, , 7\nSue, , 0")
 	all[4].IsEmpty = true
-	got, err := FillTable([]byte(list), TableOptions{}, all)
+	got, err := FillTable([]byte(list), TableOptions{Max: 50}, all)
 	must.Succeed(t, err)
 	if string(got.Table) != "name,grade\nJane,3\nRita,7.0\nMax,7\nTom,7\nSue,1\n" ||
 		!slices.Equal(got.Kept, []string{"Jane (3)"}) {
@@ -319,10 +323,10 @@ func TestRepositoriesAreFoundByLogin(t *testing.T) {
 	must.Succeed(t, toolchain.WriteFiles(dir, files{"lab-3-jd-1/raft.go": "", "lab-3-jd-2/raft.go": ""}))
 	var all []*Grade
 	for i, h := range found(t, dir) {
-		all = append(all, &Grade{Identity: h.Identity, Points: float64(i)})
+		all = append(all, &Grade{Identity: h.Identity, Points: float64(i), MaxPoints: 50})
 	}
 	const roster = "name,github_username,grade\nJane Doe,JD-2,%\nJane Doe,jd-1,$\n"
-	got, err := FillTable([]byte(strings.NewReplacer("%", "", "$", "").Replace(roster)), TableOptions{}, all)
+	got, err := FillTable([]byte(strings.NewReplacer("%", "", "$", "").Replace(roster)), TableOptions{Max: 50}, all)
 	must.Succeed(t, err)
 	if string(got.Table) != strings.NewReplacer("%", "1", "$", "0").Replace(roster) {
 		t.Errorf("%s", got.Table)
@@ -360,7 +364,7 @@ func TestWorkbookWithLongNumbersAndPercentCells(t *testing.T) {
 	}
 	file, err := book.WriteToBuffer()
 	must.Succeed(t, err)
-	got, err := FillTable(file.Bytes(), TableOptions{}, marks(t, "202612340001, , 10\n202612340002, , 50"))
+	got, err := FillTable(file.Bytes(), TableOptions{Max: 100}, marks(t, "202612340001, , 10\n202612340002, , 50"))
 	must.Succeed(t, err)
 	sheets, err := readWorkbook(got.Table, maxWorkbook)
 	must.Succeed(t, err)
