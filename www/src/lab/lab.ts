@@ -141,10 +141,6 @@ async function followLink({ files, runs, builds, debug }: Model, workspace: Work
   const test = runs.find(run);
   if (!test || !Number.isSafeInteger(seed) || seed < 1) return;
   await debug.reproduce(test, seed, true);
-  if (test.shown?.seed && test.shown.seed !== seed) {
-    workspace.say(`Seed ${seed} passes in this version of the lab, so the following seeds were tried.`, true);
-    return; // the link's message changes apply only to the original seed
-  }
   const variant = readVariant(asked.get("what") ?? "");
   if (!variant) return;
   await debug.inspect(test);

@@ -8,7 +8,7 @@ import { activityOf, failureOf } from "./gaps/progress";
 import { Model } from "./model";
 import type { Problem, SourceFile } from "./editor/source";
 import { hasPassedPart } from "./results/next-step";
-import { resultsOf } from "./results/verdict";
+import { passVerdict, resultsOf } from "./results/verdict";
 import { writeArchive } from "./workspace/work";
 import type { Finding, Help, RunRequest } from "./protocol";
 
@@ -1287,11 +1287,17 @@ test("a finding in a run that passes the course's test is not called a failure",
   assert.deepEqual([first.stateText, first.shown?.seed], ["failed", 2]);
 });
 
-test("a link whose run differs between releases still shows a failure", async () => {
-  const { model } = setUp(({ seed }) => (Number(seed) % 100 === 50 ? failed("double-vote") : { verdict: "passed" }));
+test("the verdict says that a link's failure did not recur, but only about the link's own run", async () => {
+  const { model } = setUp(({ seed }) => (seed === "2" ? failed("double-vote") : { verdict: "passed" }));
   const first = model.runs.find("First")!;
-  await model.runs.reproduce(first, 1_000_001);
-  assert.deepEqual([first.shown?.verdict, first.shown?.seed], ["failed", 1_000_050]);
-  await model.runs.reproduce(first, 7);
-  assert.deepEqual([first.shown?.verdict, first.shown?.seed], ["passed", 7]);
+  const verdict = () => passVerdict(first, first.shown!).join(" ");
+  for (const seed of [7, 1_000_001, 3_000_001]) {
+    await model.debug.reproduce(first, seed, true);
+    assert.deepEqual([first.shown?.seed, first.runs], [seed, 1]);
+    assert.match(verdict(), /passes this test with the link's seed.*did not recur.*Many seeds/);
+    await model.debug.reproduce(first, seed);
+    assert.doesNotMatch(verdict(), /link/);
+  }
+  await model.debug.reproduce(first, 2, true);
+  assert.deepEqual([first.shown?.verdict, first.passedLinkedRun], ["failed", false]);
 });

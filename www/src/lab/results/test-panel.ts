@@ -17,12 +17,18 @@ import { changedMessage } from "./evidence";
 import { OutputPane } from "./output-pane";
 import { RunDetails } from "./run-details";
 import { SeedField } from "./seed-field";
-import { failureVerdict, isAboutLock, resultsOf, whatIfVerdict, type Result, type Verdict } from "./verdict";
+import {
+  failureVerdict,
+  isAboutLock,
+  passVerdict,
+  resultsOf,
+  whatIfVerdict,
+  type Result,
+  type Verdict,
+} from "./verdict";
 
 /** A stack with at most this many lines starts unfolded. */
 const shortStack = 5;
-const onePassIsNoFix =
-  "An edit can change the run of a seed, so one pass does not show a fix: repeat the test under “Many seeds”.";
 
 export class TestPanel extends HTMLElement {
   #model!: Model;
@@ -233,15 +239,10 @@ export class TestPanel extends HTMLElement {
   }
 
   #verdict(outcome: Outcome | undefined, debugging: boolean): Verdict {
-    const { test, service, runs, outdated, passedOnlyFailedSeed } = this.#test;
+    const { test } = this.#test;
     if (!outcome)
       return debugging ? ["Reproducing the run…", this.#model.builds.status] : [`This test checks: ${test.title}.`, ""];
-    if (isClean(outcome)) {
-      if (outdated) return ["This test passed before your last change.", ""];
-      const seed = runs > 1 || passedOnlyFailedSeed ? ` with seed ${outcome.seed}` : "";
-      const headline = `Your ${service ? "service" : "Raft"} passes this test${seed}.`;
-      return [headline, passedOnlyFailedSeed ? onePassIsNoFix : outcome.line];
-    }
+    if (isClean(outcome)) return passVerdict(this.#test, outcome);
     return hasProblem(outcome) ? failureVerdict(outcome) : ["Skipped.", outcome.line];
   }
 

@@ -3,6 +3,7 @@
 import { describeMessage } from "../../pictures/step-text";
 import type { MessageSent } from "../../pictures/timeline";
 import { hasProblem, type Outcome } from "../run/program";
+import type { TestRuns } from "../run/test-runs";
 import type { Change, NotYet } from "../protocol";
 
 /** A headline, and the explanation below it. */
@@ -29,6 +30,21 @@ function capitalize(text: string): string {
 
 export function sentences(text: string): string {
   return splitSentence(text).join(" ").trim();
+}
+
+const onePassIsNoFix =
+  "An edit can change the run of a seed, so one pass does not show a fix: repeat the test under “Many seeds”.";
+const failureOfLinkIsGone =
+  "If the link was made for a failure, that failure did not recur. A seed can have another run in another release " +
+  "of the lab, so repeat the test under “Many seeds”.";
+
+/** Returns the verdict on a test's run that has passed without a finding. */
+export function passVerdict(test: TestRuns, outcome: Outcome): Verdict {
+  if (test.outdated) return ["This test passed before your last change.", ""];
+  const passes = `Your ${test.service ? "service" : "Raft"} passes this test`;
+  if (test.passedLinkedRun) return [`${passes} with the link's seed.`, failureOfLinkIsGone];
+  if (test.passedOnlyFailedSeed) return [`${passes} with seed ${outcome.seed}.`, onePassIsNoFix];
+  return [test.runs > 1 ? `${passes} with seed ${outcome.seed}.` : `${passes}.`, outcome.line];
 }
 
 /** Returns the failure's own message, which is shown above anything that the lab's checks add. */

@@ -18,8 +18,7 @@ export interface BrokenRule {
 
 /**
  * Random seeds are small enough to read aloud, and come from two ranges. Seeds up to seedRange keep Go's own goroutine
- * scheduling order. Seeds from firstDelayed on randomize that order and add delays. Seeds between the two ranges occur
- * only in old links, and some may not replay exactly (see orderSeed in raft/lab/suite).
+ * scheduling order. Seeds from firstDelayed on randomize that order and add delays.
  */
 const seedRange = 1_000_000,
   firstDelayed = 3_000_001;
@@ -31,11 +30,6 @@ const blameRuns = 4;
 const cannotCompare =
   "The fault may be in the service or in the Raft. The service cannot run on the textbook Raft, " +
   "which lacks something that yours has.";
-/** Reports whether a seed's goroutine order depends on the exact program, and so differs between releases. */
-const isUnrepeatable = (seed: number) => seed > 1_000_000 && seed <= 2_000_000;
-/** How many other seeds are tried for a link whose seed is unrepeatable, and how many of them run at a time. */
-const maxSubstitutes = 200,
-  substituteBatch = 4;
 /** The storage key for the part that is shown. */
 const partKey = "tabraft.lab.part";
 
@@ -313,18 +307,9 @@ export class Runs {
     return outcome;
   }
 
-  /**
-   * Runs a test with the seed from a link. If the seed is unrepeatable and the run passes, the following seeds are
-   * tried until one fails.
-   */
+  /** Runs a test with the seed from a link. */
   async reproduce(runs: TestRuns, seed: number): Promise<void> {
-    let outcomes = [await this.run(runs, seed)];
-    const passed = (count: number) => outcomes.filter(isClean).length === count;
-    if (!isUnrepeatable(seed) || !passed(1)) return;
-    for (let first = seed + 1; first <= seed + maxSubstitutes; first += substituteBatch) {
-      outcomes = await this.#run([runs], substituteBatch, first);
-      if (!passed(substituteBatch)) return; // a run has failed, or the student has stopped the search
-    }
+    runs.setLinked(await this.run(runs, seed));
   }
 
   /** Repeats the run with the given seed, and shows it. The other results are kept unless the files have changed. */

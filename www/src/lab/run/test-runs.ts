@@ -62,6 +62,8 @@ export class TestRuns {
   #text = "";
   /** The seeds that have failed with any version of the code. */
   #failedSeeds = new Set<number>();
+  /** The run that a link has asked for. */
+  #linked: Outcome | undefined;
   /** How often the student has asked for a hint, and about which kind of failure. */
   #hinted = { count: 0, about: "" };
 
@@ -107,6 +109,10 @@ export class TestRuns {
   get passedOnlyFailedSeed(): boolean {
     const seed = this.shown?.seed; // 0 if the teacher withholds it
     return this.runs === 1 && this.state === "passed" && seed !== 0 && this.#failedSeeds.has(seed!);
+  }
+  /** True if the displayed run is a link's, and has passed. A link does not say whether its run had failed. */
+  get passedLinkedRun(): boolean {
+    return isClean(this.shown) && this.shown === this.#linked;
   }
   /** The kind of the displayed failure, or the rule that it broke. */
   get broken(): string | undefined {
@@ -182,6 +188,12 @@ export class TestRuns {
   /** Displays a run. With undefined, the next run to finish is displayed. */
   open(outcome: Outcome | undefined): void {
     this.shown = outcome;
+    this.changed.emit();
+  }
+
+  /** Records that a link has asked for a run. `outcome` is undefined if the run was canceled. */
+  setLinked(outcome: Outcome | undefined): void {
+    this.#linked = outcome;
     this.changed.emit();
   }
 
