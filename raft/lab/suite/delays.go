@@ -20,7 +20,7 @@ const goOdds, lockOdds = 3, 12
 const FirstDelayed = 2_000_001
 
 // HasDelays reports whether a run in virtual time with this seed delays some of the student's goroutines when they
-// start or take a lock. Links and grades store seeds, so the run of a seed must never change.
+// start or take a lock.
 func HasDelays(seed uint64) bool {
 	if seed >= FirstLate {
 		return isBusy(seed)
@@ -28,7 +28,7 @@ func HasDelays(seed uint64) bool {
 	return seed >= FirstDelayed
 }
 
-// FirstLate is the start of the range of seeds that model a busy computer. Lower seeds must keep their runs.
+// FirstLate is the start of the range of seeds that model a busy computer.
 const FirstLate = 3_000_001
 
 // isBusy reports whether runs with a seed have late requests and late wakeups. Every third seed has no delays.

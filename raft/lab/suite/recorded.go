@@ -13,13 +13,12 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-// lastSharedOrder is the highest seed with which WebAssembly runs use the runtime's shared random generator. Links
-// store seeds, so it must never change: see orderSeed.
+// lastSharedOrder is the highest seed with which WebAssembly runs use the runtime's shared random generator.
 const lastSharedOrder = 2_000_000
 
 // orderSeed returns the seed of the runtime's own random choices, such as those of select. It makes an instrumented
 // program repeat the run of the uninstrumented one. In WebAssembly, where the host already seeds the runtime, it is 0
-// for seeds up to lastSharedOrder, so that existing links and grades still reproduce their runs.
+// for seeds up to lastSharedOrder, which selects the shared generator. Grading uses none of those seeds.
 func orderSeed(seed uint64, test string) int32 {
 	if runtime.GOARCH == "wasm" && seed <= lastSharedOrder {
 		return 0

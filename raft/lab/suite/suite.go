@@ -129,7 +129,7 @@ const FirstAnyOrder = 1_000_001
 
 // AnyOrder reports whether this seed randomizes the order of goroutines that are runnable at the same virtual time on
 // one core. Go's own order is close to the order of creation, which hides races. Multiples of 4 and lower seeds keep
-// Go's order, so that old links reproduce their runs.
+// Go's order, which is the one that plain go test has.
 func AnyOrder(seed uint64) bool { return seed >= FirstAnyOrder && seed%4 != 0 }
 
 // runOnce runs one test with one seed.

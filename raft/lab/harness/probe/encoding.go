@@ -7,8 +7,8 @@ import (
 	"tabraft/raft/lab/harness/unsent"
 )
 
-// seesSaves is false in the grader's sandbox. Examining a value allocates memory, which there could change the run of
-// a stored seed.
+// seesSaves is false in the grader's sandbox. Examining a value allocates memory, which there could change a
+// seed's run, and with it a grade.
 const seesSaves = runtime.GOARCH != "wasm"
 
 // Encode is the hook for each value that the course's labgob encodes. Those of RPCs count as sent, and not as saved,

@@ -94,7 +94,7 @@ func IsTesterFile(file string) bool { return slices.Contains(testerFiles, file) 
 // IsStudentCall reports whether the return address pc, in the named function, is in the student's code.
 func IsStudentCall(pc uintptr, function string) bool {
 	// Windows takes a lock to look up a system call on its first use, such as in the first print. The other locks of
-	// package syscall, such as that of os.Getenv, must go on counting, because stored seeds have their delays.
+	// package syscall, such as that of os.Getenv, count, so a seed may delay them.
 	if !IsStudentCode(function) || strings.HasPrefix(function, "syscall.(*Lazy") {
 		return false
 	}

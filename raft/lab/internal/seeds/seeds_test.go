@@ -11,56 +11,45 @@ import (
 	"tabraft/raft/testkit/tier"
 )
 
-// A pin is a run with the digest that a released grader gave it. Links and grades store seeds, so a change to the lab
-// or to Go's patches must keep it. After a change to the textbook, take new digests with the lab of the last release.
-type pin struct {
-	run
-	digest string
+// raftRuns are the pinned runs of the built-in tests on the textbook with habits. Seeds up to 2,000,000 use the
+// runtime's shared generator in WebAssembly, so their runs depend on the release of Go.
+var raftRuns = []run{
+	{"FailAgree2B", 3_000_001},
+	{"FailAgree2B", 3_000_004},
+	{"ConcurrentStarts2B", 2_000_001},
+	{"ConcurrentStarts2B", 2_000_004},
+	{"ConcurrentStarts2B", 3_000_001},
+	{"ConcurrentStarts2B", 3_000_002},
+	{"ConcurrentStarts2B", 3_000_003},
+	{"ConcurrentStarts2B", 3_000_004},
+	{"UnreliableAgree2C", 3_000_001},
+	{"UnreliableAgree2C", 3_000_004},
 }
 
-// builtinPins are runs of the built-in tests on the textbook with habits. Seeds up to 2,000,000 use the runtime's
-// shared generator in WebAssembly, so their runs depend on the release of Go.
-var builtinPins = []pin{
-	{run{"FailAgree2B", 3_000_001}, "f8703c5f5af69d37"},
-	{run{"FailAgree2B", 3_000_004}, "37046cfa7f8db1ed"},
-	{run{"ConcurrentStarts2B", 2_000_001}, "281907ecbcdd7305"},
-	{run{"ConcurrentStarts2B", 2_000_004}, "91bb87d045699f30"},
-	{run{"ConcurrentStarts2B", 3_000_001}, "f8963ef7d24c8ffc"},
-	{run{"ConcurrentStarts2B", 3_000_002}, "75a4a816f4d1e5b8"},
-	{run{"ConcurrentStarts2B", 3_000_003}, "a5b48dc1da483193"},
-	{run{"ConcurrentStarts2B", 3_000_004}, "96574ecc7292f888"},
-	{run{"UnreliableAgree2C", 3_000_001}, "b7867359eb8fbc77"},
-	{run{"UnreliableAgree2C", 3_000_004}, "bab211fd310642b3"},
-}
-
-type host func(t *testing.T, program string, runs []run) []suite.Result
-
-func checkPins(t *testing.T, in host, program string, pins []pin) {
-	t.Helper()
-	var runs []run
-	for _, p := range pins {
-		runs = append(runs, p.run)
-	}
-	results := in(t, program, runs)
-	for i, p := range pins {
-		if r := results[i]; r.Digest != p.digest {
-			t.Errorf("%v has %s with the digest %q, want %s", p.run, r.Verdict, r.Digest, p.digest)
-		}
-	}
-}
-
-func TestSeedHasItsReleasedRunInEveryHost(t *testing.T) {
+func TestRaftHasItsPinnedRunsInEveryHost(t *testing.T) {
 	tier.Lab(t)
 	files := withHabits(t, habits)
+	runs := describe(t, inTerminal(t, buildBuiltin(t, files, "raft", native), raftRuns))
 	t.Run("grader", func(t *testing.T) {
-		checkPins(t, inGrader, buildBuiltin(t, files, "raft", toolchain.SandboxTarget), builtinPins)
+		program := buildBuiltin(t, files, "raft", toolchain.SandboxTarget)
+		checkSameAsInTerminal(t, describe(t, inGrader(t, program, raftRuns)), runs)
 	})
 	t.Run("page", func(t *testing.T) {
-		checkPins(t, inPage, buildBuiltin(t, files, "raft", pageTarget), builtinPins)
+		program := buildBuiltin(t, files, "raft", pageTarget)
+		checkSameAsInTerminal(t, describe(t, inPage(t, program, raftRuns)), runs)
 	})
-	t.Run("terminal", func(t *testing.T) {
-		checkPins(t, inTerminal, buildBuiltin(t, files, "raft", native), builtinPins)
-	})
+	checkPinned(t, "raft.txt", runs)
+}
+
+// checkRepeats repeats each result's run alone in a terminal, and compares the digests.
+func checkRepeats(t *testing.T, program, test string, results ...suite.Result) {
+	t.Helper()
+	for _, want := range results {
+		r := run{test, want.Seed}
+		if got := inTerminal(t, program, []run{r})[0]; got.Digest != want.Digest {
+			t.Errorf("%v has %s with the digest %q, want %s", r, got.Verdict, got.Digest, want.Digest)
+		}
+	}
 }
 
 // A batch runs several seeds in parallel, and each of them is then repeated alone, with and without a print.
@@ -73,7 +62,7 @@ func TestSeedRepeatsInATerminal(t *testing.T) {
 		"checkout's tests": {buildOwn(t, files, "raft", native), "AgreeSlowly1B"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var pins []pin
+			var results []suite.Result
 			for _, first := range []uint64{1, suite.FirstLate} {
 				report, err := builder.Run(t.Context(), c.program, builder.Options{
 					Cases: []suite.Case{{Name: c.test, Service: true}}, Seed: first, Count: 4, Parallel: 2, Judge: true,
@@ -83,12 +72,12 @@ func TestSeedRepeatsInATerminal(t *testing.T) {
 					if r.Verdict != suite.Passed || r.Digest == "" {
 						t.Fatalf("seed %d: %s", r.Seed, r.Text(""))
 					}
-					pins = append(pins, pin{run{c.test, r.Seed}, r.Digest})
+					results = append(results, r.Result)
 				}
 			}
-			checkPins(t, inTerminal, c.program, pins)
+			checkRepeats(t, c.program, c.test, results...)
 			t.Setenv("TABRAFT_QUIET", "1")
-			checkPins(t, inTerminal, c.program, pins)
+			checkRepeats(t, c.program, c.test, results...)
 		})
 	}
 }

@@ -46,7 +46,7 @@ func (rf *Raft) replicateNow(peer int) {
 		t.Error("the delays do not expose the race")
 	}
 	if failures("late-start", 1, 3)+failures("late-start", 5, 3) > 0 {
-		t.Error("a seed of an earlier release has delays")
+		t.Error("a seed below FirstDelayed has delays")
 	}
 }
 
@@ -84,6 +84,6 @@ func TestBusyComputerExposesATruncatingFollower(t *testing.T) {
 		}
 	}
 	if failures("correct", suite.FirstLate)+failures("periodic", suite.FirstDelayed) > 0 {
-		t.Error("a correct Raft fails, or a seed of an earlier release has late requests")
+		t.Error("a correct Raft fails, or a seed below FirstLate has late requests")
 	}
 }

@@ -19,7 +19,7 @@ func TestSeedsHaveDelaysOnlyIfTheTeacherAsks(t *testing.T) {
 		if seed := plain.seed(run); suite.HasDelays(seed) || suite.Lateness(seed) != nil || seed == plain.seed(run+1) {
 			t.Fatalf("run %d has the seed %d", run, seed)
 		}
-		if seed := delayed.seed(run); seed != uint64(3_000_001+run) { // as in earlier versions
+		if seed := delayed.seed(run); seed != uint64(3_000_001+run) { // as the manual says
 			t.Fatalf("with delays, run %d has the seed %d", run, seed)
 		}
 	}
