@@ -115,7 +115,8 @@ func readAssets(o options, pages []page) (*assets, error) {
 		}
 		raw, err := os.ReadFile(file)
 		if err != nil {
-			return nil, fmt.Errorf("a page names the asset %q: %w (is it built, and in WWW_BUILT?)", name, err)
+			return nil, fmt.Errorf("a page names the asset %q: %w "+
+				"(if it is a built file, add it to pageFiles in www/dev/programs.go)", name, err)
 		}
 		if bytes.HasPrefix(raw, []byte(gowasm.Magic)) {
 			if raw, err = gowasm.ForBrowser(raw, len(raw) > largeProgram); err != nil {
