@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 )
@@ -40,8 +41,30 @@ func encodeGzip(raw []byte, level int) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// compressAll compresses every file of the site in each encoding. There are few files, so it starts all jobs at once.
+// compressAll compresses every file of the site in each encoding.
 func compressAll(pieces []*siteFile, cache string, fast bool) error {
+	var jobs []job
+	for _, p := range pieces {
+		p.packed = make(map[string][]byte)
+		for _, c := range compressors(fast || len(p.raw) > large) {
+			jobs = append(jobs, job{p, c})
+		}
+	}
+	return runJobs(jobs, cache)
+}
+
+// A job compresses one file in one encoding.
+type job struct {
+	file       *siteFile
+	compressor compressor
+}
+
+// maxWorkers limits the memory on a computer with many cores. Brotli's best level takes hundreds of megabytes for a
+// WebAssembly program.
+const maxWorkers = 4
+
+// runJobs runs one job per core at a time, and stores each result in its file if it is smaller than the original.
+func runJobs(jobs []job, cache string) error {
 	if err := os.MkdirAll(cache, 0o755); err != nil {
 		return err
 	}
@@ -50,21 +73,25 @@ func compressAll(pieces []*siteFile, cache string, fast bool) error {
 		mu    sync.Mutex // guards the packed maps and fail
 		fail  error
 	)
-	for _, p := range pieces {
-		p.packed = make(map[string][]byte)
-		for _, c := range compressors(fast || len(p.raw) > large) {
-			group.Go(func() {
-				body, err := c.cached(cache, p)
+	queue := make(chan job)
+	for range min(runtime.GOMAXPROCS(0), maxWorkers) {
+		group.Go(func() {
+			for j := range queue {
+				body, err := j.compressor.cached(cache, j.file)
 				mu.Lock()
-				defer mu.Unlock()
 				if err != nil {
-					fail = errors.Join(fail, fmt.Errorf("%s%s: %w", p.source, c.suffix, err))
-				} else if len(body) < len(p.raw) {
-					p.packed[c.suffix] = body
+					fail = errors.Join(fail, fmt.Errorf("%s%s: %w", j.file.source, j.compressor.suffix, err))
+				} else if len(body) < len(j.file.raw) {
+					j.file.packed[j.compressor.suffix] = body
 				}
-			})
-		}
+				mu.Unlock()
+			}
+		})
 	}
+	for _, j := range jobs {
+		queue <- j
+	}
+	close(queue)
 	group.Wait()
 	return fail
 }

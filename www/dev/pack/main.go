@@ -34,6 +34,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -57,7 +58,12 @@ type options struct {
 	watcher *watcher // nil without -watch
 }
 
+// gcPercent is lower than Go's default, which would let the encoders' large buffers double the heap. They contain no
+// pointers, so the further collections cost little.
+const gcPercent = 25
+
 func main() {
+	debug.SetGCPercent(gcPercent)
 	var o options
 	flag.StringVar(&o.src, "src", "www/src", "folder of the pages")
 	flag.StringVar(&o.docs, "docs", "www/docs", "folder of the manual")
