@@ -32,14 +32,8 @@ func TestMachineGuide(t *testing.T) {
 // import "tabraft". When the module has finished, its variable cluster is exposed as window.tabraft.
 func pageWith(t *testing.T, script func() string) string {
 	t.Helper()
-	return pageWithPackage(t, "../../build/npm", script)
-}
-
-// pageWithPackage is like pageWith, for the build of the library that is in the given folder.
-func pageWithPackage(t *testing.T, folder string, script func() string) string {
-	t.Helper()
 	mux := http.NewServeMux()
-	mux.Handle("/", http.FileServer(http.Dir(folder)))
+	mux.Handle("/", http.FileServer(http.Dir("../../build/npm")))
 	mux.HandleFunc("/{$}", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintf(w, `<!doctype html><meta charset="utf-8">
 			<script type="importmap">{"imports": {"tabraft": "./tabraft.js"}}</script>
