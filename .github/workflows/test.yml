@@ -36,6 +36,8 @@ jobs:
     steps:
       - run: apt-get update -q && apt-get install -qy --no-install-recommends ca-certificates curl git make patch
       - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # tests clone this repository, and install from the clone
       - uses: ./.github/setup
         with:
           go: ${{ matrix.go }}

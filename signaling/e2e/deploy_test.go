@@ -14,6 +14,8 @@ import (
 	"math/big"
 	"net"
 	"net/http"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -236,15 +238,11 @@ func TestThreeMachinesBehindNginxAndCaddy(t *testing.T) {
 	_, machines := threeMachines(t, dir)
 
 	// A rolling upgrade has not reached the last machine yet.
-	earlier := os.Getenv("TABRAFT_EARLIER_PROGRAM")
-	if earlier == "" {
-		t.Fatal("there is no earlier program to test with; make test-deploy builds it")
-	}
 	machines[2].signal(syscall.SIGKILL)
 	<-machines[2].ended
-	command := strings.NewReplacer("tabraft serve", earlier+" serve", "-addr 10.0.0.1:", "-addr 10.0.0.3:")
-	shell(t, dir, command.Replace(doctest.Find(t, "-bus")))
-	eventually(t, waitTimeout, listens("10.0.0.3:8080"))
+	shell(t, dir, strings.Replace(doctest.Find(t, "-bus"), "-addr 10.0.0.1:8080", "-addr 10.0.0.3:8081", 1))
+	eventually(t, waitTimeout, listens("10.0.0.3:8081"))
+	serveWithOtherAssets(t, "10.0.0.3:8080", "10.0.0.3:8081")
 	upgraded := assetsOf(t, http.DefaultClient, "http://10.0.0.1:8080/")
 	old := assetsOf(t, http.DefaultClient, "http://10.0.0.3:8080/")
 	if slices.Equal(upgraded, old) {
@@ -261,6 +259,38 @@ func TestThreeMachinesBehindNginxAndCaddy(t *testing.T) {
 		checkServes(t, "https://raft.example.org/")
 		checkLoadsWhole(t, "https://raft.example.org/")
 	})
+}
+
+// serveWithOtherAssets imitates another build of tabraft at address. It forwards requests to the server at backend, but
+// gives every asset another name, and does not know the real names.
+func serveWithOtherAssets(t *testing.T, address, backend string) {
+	const assets, otherAssets = "assets/", "assets/other-"
+	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: backend})
+	proxy.ModifyResponse = func(answer *http.Response) error {
+		if !strings.HasPrefix(answer.Header.Get("Content-Type"), "text/html") {
+			return nil
+		}
+		defer answer.Body.Close()
+		page, err := io.ReadAll(answer.Body)
+		answer.Body = io.NopCloser(strings.NewReader(strings.ReplaceAll(string(page), assets, otherAssets)))
+		answer.Header.Del("Content-Length")
+		return err
+	}
+	listener, err := net.Listen("tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.Contains(r.URL.Path, assets) && !strings.Contains(r.URL.Path, otherAssets) {
+			http.NotFound(w, r)
+			return
+		}
+		r.URL.Path = strings.Replace(r.URL.Path, otherAssets, assets, 1)
+		r.Header.Del("Accept-Encoding") // a compressed page could not be edited
+		proxy.ServeHTTP(w, r)
+	})}
+	go server.Serve(listener)
+	t.Cleanup(func() { server.Close() })
 }
 
 func get(t *testing.T, from *http.Client, address string) string {

@@ -285,9 +285,5 @@ func testDeploy(r *testRun) error {
 	if err := r.link(r.anySite(), program); err != nil {
 		return err
 	}
-	earlier, err := r.buildCommit(untaggedRelease, "-fast") // for a rolling upgrade
-	if err != nil {
-		return err
-	}
-	return r.goTest(r.with("TABRAFT_EARLIER_PROGRAM="+earlier), tests)
+	return r.goTest(r.shell, tests)
 }
