@@ -17,6 +17,7 @@ import (
 	"tabraft/raft/node"
 	"tabraft/raft/server/internal/fixture"
 	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/released"
 	"tabraft/raft/testkit/tier"
 )
 
@@ -227,12 +228,8 @@ func (o registryMachine) Restore(data []byte) error { clear(o); return json.Unma
 
 func TestReleasedDirectoriesAndBackupOpen(t *testing.T) {
 	tier.Long(t)
-	releases := []string{
-		"027124a", "2fa023a", "c78f291", "ffe65fcf", "7aa63890", "f66aaab1", "dc6af88b", "3d486661", "98e5dd52",
-		"d99a9cbd", "c99b65aa", "68cfe4d4",
-	}
-	for _, release := range releases {
-		t.Run(release, func(t *testing.T) { openRelease(t, filepath.Join("testdata", release)) })
+	for _, r := range released.With(released.Server) {
+		t.Run(r.Commit, func(t *testing.T) { openRelease(t, filepath.Join("testdata", r.Commit)) })
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"tabraft/raft/lab/tool/grade"
 	"tabraft/raft/lab/tool/toolchain"
 	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/released"
 	"tabraft/raft/testkit/tier"
 )
 
@@ -29,14 +30,14 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// releasedFolders lists the kinds of folders that `lab new` created at commit 027124a, each with one of its tests.
+// releasedFolders lists the kinds of folders that `lab new` has created in releases, each with one of its tests.
 var releasedFolders = []struct{ lab, testFile, test, pageFile, points string }{
 	{"raft", "raft_test.go", "InitialElection2A", "raft.go", "runs 1\nInitialElection 7\n"},
 	{"kvraft", "service_test.go", "Basic3A", "kvraft/server.go", "service kvraft\nyear 2023\nruns 1\nBasic3A 7\n"},
 }
 
-// releasedFolder writes one of releasedFolders with a correct Raft or service in it, and returns its path.
-func releasedFolder(t *testing.T, lab, testFile string) string {
+// releasedFolder writes one of a release's releasedFolders with a correct Raft or service in it, and returns its path.
+func releasedFolder(t *testing.T, r released.Release, lab, testFile string) string {
 	t.Helper()
 	from, err := sample.Imported(filepath.Join(sample.Checkout(t, "../..", "").Write(t), "src", lab))
 	must.Succeed(t, err)
@@ -44,7 +45,7 @@ func releasedFolder(t *testing.T, lab, testFile string) string {
 	for name, text := range from {
 		files[name] = strings.ReplaceAll(text, `"myraft/`, `"mine/`)
 	}
-	old, err := txtar.ParseFile("testdata/new-027124a.txtar")
+	old, err := txtar.ParseFile("testdata/new-" + r.Commit + ".txtar")
 	must.Succeed(t, err)
 	for _, f := range old.Files {
 		if f.Name == testFile || !strings.HasSuffix(f.Name, "_test.go") {
@@ -59,8 +60,14 @@ func releasedFolder(t *testing.T, lab, testFile string) string {
 func TestFoldersOfAnEarlierLabNewRunAndServe(t *testing.T) {
 	tier.Lab(t)
 	t.Setenv("GOPROXY", "off")
+	for _, r := range released.With(released.LabFolder) {
+		t.Run(r.Commit, func(t *testing.T) { runAndServeReleasedFolders(t, r) })
+	}
+}
+
+func runAndServeReleasedFolders(t *testing.T, r released.Release) {
 	for _, c := range releasedFolders {
-		dir := releasedFolder(t, c.lab, c.testFile)
+		dir := releasedFolder(t, r, c.lab, c.testFile)
 		status, out, errs := lab(t, "run", "-seed", "1", "-run", c.test, dir)
 		if status != exitOK || !strings.Contains(out, "Passed") || !strings.Contains(errs, "2023") {
 			t.Errorf("%s: status %d\n%s%s", c.lab, status, out, errs)
@@ -74,10 +81,16 @@ func TestFoldersOfAnEarlierLabNewRunAndServe(t *testing.T) {
 
 func TestFoldersOfAnEarlierLabNewAreGraded(t *testing.T) {
 	tier.Nightly(t)
+	for _, r := range released.With(released.LabFolder) {
+		t.Run(r.Commit, func(t *testing.T) { gradeReleasedFolders(t, r) })
+	}
+}
+
+func gradeReleasedFolders(t *testing.T, r released.Release) {
 	for _, c := range releasedFolders {
 		points := filepath.Join(t.TempDir(), "points.txt")
 		must.Succeed(t, os.WriteFile(points, []byte(c.points), 0o644))
-		status, out, errs := lab(t, "grade", "-points", points, filepath.Dir(releasedFolder(t, c.lab, c.testFile)))
+		status, out, errs := lab(t, "grade", "-points", points, filepath.Dir(releasedFolder(t, r, c.lab, c.testFile)))
 		if status != exitOK || !strings.Contains(out, "7 of 7") {
 			t.Errorf("%s: status %d\n%s%s", c.lab, status, out, errs)
 		}

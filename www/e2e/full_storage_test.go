@@ -10,6 +10,7 @@ import (
 	"github.com/chromedp/cdproto/page"
 
 	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/released"
 	"tabraft/raft/testkit/tier"
 )
 
@@ -66,7 +67,7 @@ func TestLabKeepsWorkOfWhichItCannotStoreAVersion(t *testing.T) {
 		"a link":          func() { tb.leaveBy(`location.assign(link)`) },
 		"a restore":       func() { pressInVersions("Restore") },
 		"a file's import": drop("mine.go", "package raft\n"),
-		"a Raft's import": drop("myraft.txtar", release("98e5dd52").read(t, "myraft.txtar")),
+		"a Raft's import": drop("myraft.txtar", newestWith(released.Lab).read(t, "myraft.txtar")),
 	} {
 		tb.eval(`document.querySelector(".notice-line > span").replaceChildren()`, nil)
 		overwrite()

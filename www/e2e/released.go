@@ -10,10 +10,12 @@ import (
 	"testing"
 
 	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/released"
+	"tabraft/raft/testkit/tier"
 )
 
 // released.go: data stored by released versions, which every later version must open without loss. testdata/released
-// has a folder for each version, named after its commit.
+// has a folder for each version, named after its commit. Package released lists them.
 //
 //	room-link.txt             the invitation to the room
 //	origin-room.json.gz       a browser's storage of the page after the room's tabs were closed
@@ -27,11 +29,33 @@ import (
 //
 // A browser's storage consists of localStorage, the IndexedDB databases, and the OPFS files by path. Each object store
 // has its keyPath and its rows, as [key, value]. Bytes are in base64, and inside a row they are written as {base64}.
-type release string
+type release struct{ released.Release }
+
+// releasesWith returns the releases that have a kind of sample, oldest first. Only the nightly tier gets all of them.
+func releasesWith(kind released.Kind) []release {
+	var releases []release
+	for _, r := range released.With(kind) {
+		if !r.Nightly || tier.Enabled("nightly") {
+			releases = append(releases, release{r})
+		}
+	}
+	return releases
+}
+
+// newestWith returns the newest release that has a kind of sample.
+func newestWith(kind released.Kind) release {
+	releases := released.With(kind)
+	return release{releases[len(releases)-1]}
+}
+
+// path returns the path of one of the release's samples.
+func (r release) path(name string) string {
+	return filepath.Join("testdata", "released", r.Commit, name)
+}
 
 func (r release) read(t testing.TB, name string) string {
 	t.Helper()
-	f, err := os.Open(filepath.Join("testdata", "released", string(r), name))
+	f, err := os.Open(r.path(name))
 	must.Succeed(t, err)
 	defer f.Close()
 	var from io.Reader = f
@@ -55,7 +79,7 @@ func (s *server) link(stored string) string {
 func (r release) peerFolder(t testing.TB) string {
 	t.Helper()
 	dir := t.TempDir()
-	must.Succeed(t, os.CopyFS(dir, os.DirFS(filepath.Join("testdata", "released", string(r), "peer"))))
+	must.Succeed(t, os.CopyFS(dir, os.DirFS(r.path("peer"))))
 	return dir
 }
 

@@ -4,60 +4,72 @@ import (
 	"encoding/json"
 	"fmt"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/released"
 	"tabraft/raft/testkit/tier"
 )
+
+// forEachRelease runs a subtest for each release that has a kind of sample.
+func forEachRelease(t *testing.T, kind released.Kind, check func(*testing.T, release)) {
+	for _, r := range releasesWith(kind) {
+		t.Run(r.Commit, func(t *testing.T) { check(t, r) })
+	}
+}
 
 // Browser tabs and `tabraft peer` reopen a room from the data that a released version stored. The room keeps its link
 // and every key, and continues as the same cluster.
 func TestReleasedRooms(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	// Each room has the numbered keys, two words, and the given number of other keys.
-	rooms := map[release]struct{ numbered, other int }{
-		"8f2d2fd": {300, 0}, "eb58020": {320, 0}, "7aa63890": {320, 3}, "f66aaab1": {320, 3}, "dc6af88b": {320, 3},
-		"3d486661": {320, 3}, "98e5dd52": {320, 3}, "d99a9cbd": {320, 3}, "c99b65aa": {320, 3},
-		"68cfe4d4": {320, 3},
+	forEachRelease(t, released.Room, checkReleasedRoom)
+}
+
+func checkReleasedRoom(t *testing.T, stored release) {
+	r := startRoom(t, browserOptions{})
+	r.browser.restore(r.server, stored, "origin-room.json.gz")
+	link := r.server.link(stored.read(t, "room-link.txt"))
+	peer := &nativePeer{t: t, link: link, dir: stored.peerFolder(t)}
+	peer.start()
+	t.Cleanup(peer.kill)
+	tabs := []*tab{r.openTab(), r.openTab(), r.open(link)}
+	waitVoters(t, 4, tabs...)
+	if is := tabs[0].state().Room.Link; is != link {
+		t.Errorf("the room's link is %s, and was %s", is, link)
 	}
-	for release, keys := range rooms {
-		t.Run(string(release), func(t *testing.T) {
-			r := startRoom(t, browserOptions{})
-			r.browser.restore(r.server, release, "origin-room.json.gz")
-			link := r.server.link(release.read(t, "room-link.txt"))
-			peer := &nativePeer{t: t, link: link, dir: release.peerFolder(t)}
-			peer.start()
-			t.Cleanup(peer.kill)
-			tabs := []*tab{r.openTab(), r.openTab(), r.open(link)}
-			waitVoters(t, 4, tabs...)
-			if is := tabs[0].state().Room.Link; is != link {
-				t.Errorf("the room's link is %s, and was %s", is, link)
-			}
-			r.acked["café"], r.acked["colour"] = "Grüße, 你好, 👋", "green"
-			for n := range keys.numbered {
-				r.acked[fmt.Sprintf("key %03d", n)] = fmt.Sprintf("value %d", n)
-			}
-			delete(r.acked, "key 007")
-			r.waitAcked(tabs...)
-			want := len(r.acked) + keys.other
-			if entries, err := tabs[0].entries(); err != nil || len(entries) != want {
-				t.Errorf("%d keys are there, want %d (%v)", len(entries), want, err)
-			}
-			r.put(tabs[1], "key 007", "new")
-			r.waitAcked(tabs...)
-		})
+	r.acked["café"], r.acked["colour"] = "Grüße, 你好, 👋", "green"
+	for n := range stored.NumberedKeys {
+		r.acked[fmt.Sprintf("key %03d", n)] = fmt.Sprintf("value %d", n)
 	}
+	delete(r.acked, "key 007")
+	if stored.Has(released.Updates) {
+		r.acked["a"], r.acked["b"], r.acked["n"] = "1", "2", "42"
+	}
+	r.waitAcked(tabs...)
+	if entries, err := tabs[0].entries(); err != nil || len(entries) != len(r.acked) {
+		t.Errorf("%d keys are there, want %d (%v)", len(entries), len(r.acked), err)
+	}
+	if stored.Has(released.Machine) {
+		tabs[0].eval(`void (window.sum = tabraft.machine("sum",
+			{ initial: { total: 0 }, reduce: ({ total }, n) => ({ total: total + n }) }))`, nil)
+		waitTrue(t, tabs[0], "the machine's state", gatherTimeout, "sum.state.total === 100 || [sum.state, sum.error]")
+	}
+	r.put(tabs[1], "key 007", "new")
+	r.waitAcked(tabs...)
 }
 
 // One server's log begins with a snapshot, and the other's with its first record.
 func TestReleasedRoomInIndexedDB(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
+	forEachRelease(t, released.IndexedDB, checkReleasedRoomInIndexedDB)
+}
+
+func checkReleasedRoomInIndexedDB(t *testing.T, stored release) {
 	r := startRoom(t, browserOptions{})
-	r.browser.restore(r.server, "d99a9cbd", "origin-indexeddb.json.gz")
+	r.browser.restore(r.server, stored, "origin-indexeddb.json.gz")
 	tabs := []*tab{r.openTab(), r.openTab()}
 	waitVoters(t, 2, tabs...)
 	for n := range 40 {
@@ -72,11 +84,7 @@ func TestReleasedRoomInIndexedDB(t *testing.T) {
 func TestReleasedLab(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	for _, r := range []release{
-		"eb58020", "7aa63890", "f66aaab1", "dc6af88b", "3d486661", "98e5dd52", "d99a9cbd", "c99b65aa", "68cfe4d4",
-	} {
-		t.Run(string(r), func(t *testing.T) { checkReleasedLab(t, r) })
-	}
+	forEachRelease(t, released.Lab, checkReleasedLab)
 }
 
 func checkReleasedLab(t *testing.T, r release) {
@@ -108,7 +116,7 @@ func checkReleasedLab(t *testing.T, r release) {
 	waitText(t, tb, "#test-InitialElection2A", "failed", spreadTimeout)
 	tb.close()
 
-	file := filepath.Join("testdata", "released", string(r), "myraft.txtar")
+	file := r.path("myraft.txtar")
 	out, _ := exec.Command(program(t), "lab", "run", "-run", "InitialElection2A", "-seed", "7", file).CombinedOutput()
 	if !contains(string(out), "there should be one leader") {
 		t.Errorf("the saved Raft does not run as it did:\n%s", out)
@@ -119,7 +127,10 @@ func checkReleasedLab(t *testing.T, r release) {
 func TestReleasedLinks(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	const r release = "eb58020"
+	forEachRelease(t, released.Links, checkReleasedLinks)
+}
+
+func checkReleasedLinks(t *testing.T, r release) {
 	s, b := startServer(t), startBrowser(t, browserOptions{})
 	b.restore(s, r, "origin-lab.json.gz")
 	work := r.read(t, "myraft.txtar")
@@ -157,11 +168,7 @@ func TestReleasedLinks(t *testing.T) {
 func TestReleasedClass(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	for _, r := range []release{
-		"7aa63890", "f66aaab1", "dc6af88b", "3d486661", "98e5dd52", "d99a9cbd", "c99b65aa", "68cfe4d4",
-	} {
-		t.Run(string(r), func(t *testing.T) { checkReleasedClass(t, r) })
-	}
+	forEachRelease(t, released.Class, checkReleasedClass)
 }
 
 func checkReleasedClass(t *testing.T, r release) {
@@ -179,5 +186,28 @@ func checkReleasedClass(t *testing.T, r release) {
 	students.open(s.url + "learn/")
 	waitBoard(t, teacher, "the student to return", loadTimeout, func(people []boardRow) bool {
 		return len(people) == 1 && people[0].ID == stored[0].ID && people[0].Here
+	})
+}
+
+// A file that a release has saved opens while another class is open. The gate opens only the newest file.
+func TestReleasedClassFile(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	if tier.Enabled("nightly") {
+		forEachRelease(t, released.Class, checkReleasedClassFile)
+	} else {
+		checkReleasedClassFile(t, newestWith(released.Class))
+	}
+}
+
+func checkReleasedClassFile(t *testing.T, r release) {
+	teacher, _ := startBrowser(t, browserOptions{}).openClass(startServer(t).url)
+	teacher.leaveBy(fmt.Sprintf(`((input, chosen) => {
+		chosen.items.add(new File([%q], "class.json"));
+		input.files = chosen.files;
+		input.dispatchEvent(new Event("change"));
+	})(document.querySelector("input[type=file]"), new DataTransfer())`, r.read(t, "class-file.json")))
+	waitBoard(t, teacher, "the saved student", loadTimeout, func(people []boardRow) bool {
+		return len(people) == 1 && people[0].Name == "Zoë"
 	})
 }

@@ -17,6 +17,7 @@ import (
 	"tabraft/raft/server/internal/fixture"
 	"tabraft/raft/testkit/doctest"
 	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/released"
 	"tabraft/raft/testkit/tier"
 )
 
@@ -185,9 +186,8 @@ func TestManualShowsTheTickets(t *testing.T) {
 // The directories and databases are those of released versions, after all three servers were killed.
 func TestReleasedTicketsResumeWithoutARebuild(t *testing.T) {
 	tier.Lab(t)
-	releases := []string{"f66aaab1", "dc6af88b", "3d486661", "98e5dd52", "d99a9cbd", "c99b65aa", "68cfe4d4"}
-	for _, release := range releases {
-		t.Run(release, func(t *testing.T) { resumeTickets(t, release) })
+	for _, r := range released.With(released.Tickets) {
+		t.Run(r.Commit, func(t *testing.T) { resumeTickets(t, r.Commit) })
 	}
 }
 
