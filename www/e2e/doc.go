@@ -56,6 +56,9 @@
 //	TABRAFT_SHOT      any value runs TestScreenshot
 //	TABRAFT_LOOK      any value keeps the pictures of TestLayout, under traces/
 //
+// TestRollingUpgrade also needs the programs of the previous release, which `make test-nightly` builds and names in
+// further variables.
+//
 // As root on Linux the tests run in their own network namespace, so nothing leaves the machine.
 // Otherwise, or where namespaces are refused, they use the host's network.
 //

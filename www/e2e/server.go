@@ -50,8 +50,9 @@ type server struct {
 	t    testing.TB
 	port string
 	host string // the address on which it listens; empty for all addresses
-	// flags are additional flags for the next start.
-	flags []string
+	// program and flags are the path of tabraft and its additional flags, for the next start.
+	program string
+	flags   []string
 	// url is the page's address without a fragment.
 	url  string
 	life *process
@@ -68,7 +69,7 @@ func startServer(t testing.TB) *server {
 func startServerAt(t testing.TB, host string) *server {
 	t.Helper()
 	artifactFolder(t)
-	s := &server{t: t, host: host, port: freePort(t)}
+	s := &server{t: t, host: host, port: freePort(t), program: program(t)}
 	s.url = "http://localhost:" + s.port + "/"
 	t.Cleanup(func() {
 		if s.life != nil {
@@ -128,7 +129,7 @@ func serveHandlerOn(t testing.TB, listener net.Listener, h http.Handler) string 
 // start starts or restarts the server on its port.
 func (s *server) start() {
 	s.t.Helper()
-	life, err := startProcess(program(s.t), append([]string{"serve", "-v", "-addr", s.host + ":" + s.port}, s.flags...)...)
+	life, err := startProcess(s.program, append([]string{"serve", "-v", "-addr", s.host + ":" + s.port}, s.flags...)...)
 	must.Succeed(s.t, err)
 	s.life, s.logs = life, append(s.logs, life.output)
 	line, err := life.line("tabraft: open ", serverTimeout)
