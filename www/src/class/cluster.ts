@@ -2,7 +2,7 @@
 
 import { noteClassRoom } from "../room/left-room";
 import { at } from "../ui/site";
-import { sleep } from "../client/store";
+import { sleep } from "../platform/sleep";
 import type { Activities } from "./activities";
 
 /** The timeout for the new room to open, in milliseconds. */

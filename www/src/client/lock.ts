@@ -1,7 +1,8 @@
 // lock() and lead(). The server keeps each lock's queue: see raft/kv/lock.go.
 
 import type { Failure, Held } from "./api";
-import { failure, needsUser, retryDelay, sleep, update, updateAll, type Server } from "./store";
+import { failure, needsUser, retryDelay, update, updateAll, type Server } from "./store";
+import { sleep } from "../platform/sleep";
 
 /**
  * The wait for a lock ends after `waitMs`. When `end` aborts, the page leaves the queue or releases the lock. If

@@ -1,7 +1,8 @@
 // The wait after found() and choose(), which may replace the page's server.
 
 import type { State } from "./api";
-import { failure, sleep, type Server } from "./store";
+import { failure, type Server } from "./store";
+import { sleep } from "../platform/sleep";
 
 /** How long to wait for a server that can commit, and how often to look, in milliseconds. */
 const timeout = 30_000,

@@ -4,17 +4,6 @@
 
 import type { ConnectionEvent, ConnectionRequest, Method } from "./peer-connection";
 
-/** Reports whether WebRTC is usable. Extensions that disable it remove the class, or replace it with a stub. */
-export function hasWebRTC(): boolean {
-  try {
-    const connection = new RTCPeerConnection();
-    connection.close();
-    return connection instanceof EventTarget; // also true if an extension has merely wrapped the constructor
-  } catch (error) {
-    return (error as Error).name === "InvalidStateError"; // Firefox is offline, and will connect once it is not
-  }
-}
-
 /**
  * If a connection gathers ICE candidates for this many milliseconds without finding any, its Realm is marked as broken.
  * mDNS names normally take about 100 ms.

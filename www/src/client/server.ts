@@ -2,7 +2,8 @@
 // program's WebRTC connections, and forwards its messages.
 
 import { ClaimResponder } from "./claims";
-import { Connections, hasWebRTC } from "./peer-connection-host";
+import { Connections } from "./peer-connection-host";
+import { hasWebRTC } from "../platform/webrtc";
 import { newWorker } from "./program";
 import type { StartMessage, WorkerEvent } from "./server.worker";
 

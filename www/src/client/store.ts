@@ -1,6 +1,7 @@
 // Optimistic updates, built on reads and conditional writes.
 
 import type { Change, Failure, Result, Updated } from "./api";
+import { sleep } from "../platform/sleep";
 
 type Values = Record<string, string | null>;
 
@@ -63,11 +64,6 @@ export function callGuarded(call: () => void): void {
     console.error(error);
   }
 }
-
-export const sleep = (ms: number): Promise<void> =>
-  new Promise((done) => {
-    setTimeout(done, ms);
-  });
 
 /**
  * Retries a call until it succeeds. Rejects with the last failure if that failure is permanent, or if isWanted returns

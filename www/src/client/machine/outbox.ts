@@ -4,7 +4,8 @@
 // version.
 
 import type { Failure } from "../api";
-import { failure, sleep } from "../store";
+import { failure } from "../store";
+import { sleep } from "../../platform/sleep";
 import { bytesOf, frozenCopy } from "./json";
 import { maxActions, newToken, type Notes } from "./log";
 import type { Outcome } from "./rules";

@@ -2,7 +2,7 @@
 // next write after each change of the log, and at most one is scheduled or running.
 
 import type { Failure } from "../api";
-import { sleep } from "../store";
+import { sleep } from "../../platform/sleep";
 import type { Log } from "./log";
 
 /** How long a page waits for another page to write a snapshot, in milliseconds. */

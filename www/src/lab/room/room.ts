@@ -6,7 +6,7 @@
 // Read api.ts (the messages), quorum.ts, model.ts, events.ts, tour.ts and advice.ts (the logic), then page.ts (the
 // elements).
 
-import { hasWebRTC } from "../../client/peer-connection-host";
+import { hasWebRTC } from "../../platform/webrtc";
 import { loadProgram, loadScript } from "../../client/program";
 import { type ServerFiles, Server } from "../../client/server";
 import { rememberedInTab, rememberInTab } from "../../client/web-storage";

@@ -1,7 +1,7 @@
 // <tabraft-invite> invites others into this room, with a link and a QR code.
 
 import { copy } from "../../ui/clipboard";
-import { hasWebRTC } from "../../client/peer-connection-host";
+import { hasWebRTC } from "../../platform/webrtc";
 import { button, dialog, h, say } from "../../ui/dom";
 import { qrCode } from "../../ui/qr";
 import { live } from "../live";
