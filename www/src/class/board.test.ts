@@ -13,7 +13,7 @@ import { quizzesOf } from "./marks";
 import { inClassCluster } from "./member";
 import { Roster } from "./roster";
 import { countsNote, courseInUse, scoresOf } from "./standing";
-import type { Facts } from "./state";
+import type { Facts } from "../membership/state";
 import { newClass, readClass, writeClass } from "./storage";
 
 const minute = 60_000;

@@ -12,7 +12,8 @@ import { unknownText } from "./question";
 import { sessionGap } from "./roster";
 import { bestResultsOf, type CountedResult, type Result } from "./marks";
 import { rowOf } from "./stored-class";
-import type { ClassState, Facts } from "./state";
+import type { ClassState } from "./state";
+import type { Facts } from "../membership/state";
 
 /** A student's row on the board. */
 export interface Student {

@@ -13,7 +13,7 @@ import { Roster } from "./roster";
 import { rowOf } from "./stored-class";
 import { quizzesOf } from "./marks";
 import { codeOf, formatCode, idOf, keysOf, Cipher, readCode, readKey, splitSender, withSender } from "./crypto";
-import type { Facts } from "./state";
+import type { Facts } from "../membership/state";
 
 const minute = 60_000,
   noon = 1.8e12;

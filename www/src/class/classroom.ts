@@ -16,7 +16,8 @@ import { newIncarnation } from "./peer";
 import { mismatchOf, protocol } from "./protocol";
 import { codeOf, idOf, keysOf, Cipher, roomOf, readKey, splitSender } from "./crypto";
 import { Signaling } from "./signaling";
-import type { Facts, StoredClass } from "./state";
+import type { StoredClass } from "./state";
+import type { Facts } from "../membership/state";
 
 /** How long changes are batched before they are stored, in milliseconds. */
 const saveDelay = 1000;

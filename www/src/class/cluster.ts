@@ -1,6 +1,6 @@
 // Forms one Raft cluster of the teacher's new tab and all students' pages.
 
-import { noteClassRoom } from "../room/left-room";
+import { noteClassRoom } from "../membership/teacher-room";
 import { at } from "../ui/site";
 import { sleep } from "../platform/sleep";
 import type { Activities } from "./activities";

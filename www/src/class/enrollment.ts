@@ -17,7 +17,7 @@ import { Member, newMembership } from "./member";
 import { forgetPaper } from "./paper";
 import { readQuiz } from "./quiz";
 import { readResult } from "./result";
-import type { Earlier, Membership } from "./state";
+import type { Earlier, Membership } from "../membership/state";
 
 /** The localStorage key of the name of the student who left last, for when the next one joins another class. */
 const leaverKey = `${classKey}.left`;

@@ -7,7 +7,7 @@
 
 import { orderOf, readQuiz } from "./quiz";
 import { maxRecordLength, mergeRecords } from "./record";
-import type { Fact, Facts } from "./state";
+import type { Fact, Facts } from "../membership/state";
 
 /** The maximum number of keys in one map, and the maximum length of a value. */
 export const maxFacts = 200;

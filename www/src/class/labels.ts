@@ -4,7 +4,8 @@
 
 import { getValue, namedPrefix } from "./facts";
 import { generatedName, isRude, normalizeName } from "./names";
-import type { Facts, People } from "./state";
+import type { People } from "./state";
+import type { Facts } from "../membership/state";
 
 /** How many names are recorded for one student. With a further name, the student comes after all namesakes. */
 const maxNames = 20;

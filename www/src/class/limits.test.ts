@@ -9,7 +9,8 @@ import { maxQuizzes } from "./facts";
 import { Member, newMembership } from "./member";
 import { Roster } from "./roster";
 import { Browser, inPage, Page, startBrowsers } from "./simulation/browsers";
-import type { Facts, StoredClass } from "./state";
+import type { StoredClass } from "./state";
+import type { Facts } from "../membership/state";
 import { addClass, codeOfClass, maxFileSize, newClass, readClass, storedClass, writeClass } from "./storage";
 import { maxStudents } from "./stored-class";
 

@@ -5,7 +5,8 @@ import { readQuiz } from "./quiz";
 import { countAnswers, markOf, readResult, type Result } from "./result";
 import { merge, getValue, readQuizzes, resultPrefix } from "./facts";
 import { bestFirst, papersOf } from "./record";
-import type { ClassState, Fact, Facts } from "./state";
+import type { ClassState } from "./state";
+import type { Fact, Facts } from "../membership/state";
 
 export { countCorrect, markOf, type Result } from "./result";
 

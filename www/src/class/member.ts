@@ -8,7 +8,7 @@ import { merge, put, readFacts, resultPrefix, getValue, select, timeOf } from ".
 import { isRude, generatedName, normalizeName } from "./names";
 import { latestQuizOf, resultKeys } from "./marks";
 import { mismatchOf, protocol, type Mismatch } from "./protocol";
-import type { Facts, Membership } from "./state";
+import type { Facts, Membership } from "../membership/state";
 
 /** A message from a student to the teacher. It always contains the student's whole state. */
 export interface StudentMessage {

@@ -4,7 +4,8 @@ import { test } from "node:test";
 import { studentsOf } from "./board";
 import { quizzesOf, resultsOf } from "./marks";
 import { mergeStoredClass } from "./migrate";
-import type { ClassState, Fact } from "./state";
+import type { ClassState } from "./state";
+import type { Fact } from "../membership/state";
 
 const empty: ClassState = { said: {}, people: {} };
 const lastQuiz: Fact = [20, '{"at":20,"ends":30}'];

@@ -5,7 +5,7 @@ import { markOf } from "./result";
 import { merge } from "./facts";
 import { resultsOf } from "./marks";
 import { random, shuffle } from "./simulation/random";
-import type { Facts } from "./state";
+import type { Facts } from "../membership/state";
 
 const noon = 1.8e12;
 

@@ -11,7 +11,8 @@ import type { Peer } from "./peer";
 import { protocol } from "./protocol";
 import { latestQuizOf, quizOfKey, quizzesOf, resultKeys } from "./marks";
 import { countStudents, evictable, maxStudents, mergeClass, rowOf } from "./stored-class";
-import type { ClassState, Facts, People, StoredClass } from "./state";
+import type { ClassState, People, StoredClass } from "./state";
+import type { Facts } from "../membership/state";
 
 /** The maximum number of students in the class's cluster. A room holds 64 servers, including the teacher's tabs. */
 const maxClusterStudents = 60;

@@ -1,12 +1,6 @@
 // The types of what a class's pages store and exchange. facts.ts and stored-class.ts merge them.
 
-/**
- * A timestamp, in milliseconds since 1970 on the teacher's clock, and a value. A key's timestamps never decrease, so
- * they stay in the future after a clock that was ahead is corrected. `time` then says when the value was written.
- */
-export type Fact = readonly [at: number, value: string, time?: number];
-
-export type Facts = Readonly<Record<string, Fact>>;
+import type { Facts } from "../membership/state";
 
 /**
  * The teacher's facts about each student, by id. They have these keys in addition to studentKeys:
@@ -32,52 +26,3 @@ export interface StoredClass extends ClassState {
   /** The teacher's private key, which decrypts the students' messages. */
   secret: string;
 }
-
-/** The state that a browser stores for its class. */
-export interface Membership {
-  /** The teacher's public key, from the link. */
-  key: string;
-  /** The student's private key, which is the student's identity. The name is only a label. */
-  secret: string;
-  facts: Facts;
-  /** This browser's papers in its latest quizzes (marks.ts), so that the next quiz cannot displace an unsent one. */
-  papers?: Facts;
-  /**
-   * The value that this browser last reported for each key. It can differ from `facts`, because another of the
-   * student's devices may have reported a newer value.
-   */
-  noted: Record<string, string>;
-  /** The teacher's clock minus ours, in milliseconds, once it is known. */
-  ahead?: number;
-  /** The timestamp of the last navigation command that this browser followed. */
-  followed: number;
-  /**
-   * The teacher's disclosure Plan as JSON (ui/disclosure.ts). The plan is stored so that it still applies while the
-   * teacher is offline.
-   */
-  tells?: string;
-  /** The current quiz, a Quiz as JSON (quiz.ts). */
-  exam?: string;
-  /** The facts behind `tells` and `exam`, so that a teacher's page with an older copy cannot take them back. */
-  said?: Facts;
-  /** See TeacherMessage.counted. */
-  counted?: string;
-  /** See TeacherMessage.seat. */
-  seat?: number;
-  /** The room of the class's cluster, if the teacher's last navigation command sent the student to that room. */
-  room?: string;
-  /** True from joining until the student has entered a name, or has chosen to keep the generated one. */
-  unnamed?: boolean;
-  /** The student's number among the users of this browser: see enrollment.ts. */
-  user?: number;
-  /** The name of the browser's last user, until whoever has arrived says who they are. */
-  previous?: string;
-  /** Until then, the private key in the link with which they have arrived, if it is not `secret`. */
-  linked?: string;
-  /** The latest quiz result that the teacher has confirmed. */
-  delivered?: string;
-  /** The earlier students at this computer whose latest work the teacher may lack: see unsent.ts. */
-  unsent?: Earlier[];
-}
-
-export type Earlier = Pick<Membership, "secret" | "facts" | "papers">;

@@ -21,7 +21,7 @@ import { button, h, say, set } from "../ui/dom";
 import { PageHeader } from "../room/elements/page-header";
 import type { Lab } from "../lab/protocol";
 import { openStage } from "../learn/stage";
-import { classPage } from "../room/left-room";
+import { classPage } from "../membership/teacher-room";
 import { at, signalAddress, leaveFrames } from "../ui/site";
 import { applyTheme } from "../ui/theme";
 import { refusalText } from "./board";

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { State } from "../client/api";
-import { openNewRoom, goBack, isClassRoom, leftRoom, noteClassRoom } from "./left-room";
+import { openNewRoom, goBack, leftRoom } from "./left-room";
+import { isClassRoom, noteClassRoom } from "../membership/teacher-room";
 
 const stored = new Map<string, string>();
 const localStorage = {

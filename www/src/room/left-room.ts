@@ -1,13 +1,9 @@
 // Switching rooms. The page remembers the previous room, so that starting a new one loses nothing.
 
 import type { State } from "../client/api";
-import { remember, remembered, rememberedAs } from "../client/web-storage";
+import { remember, rememberedAs } from "../client/web-storage";
 
-const key = "tabraft.left",
-  classKey = "tabraft.classroom";
-
-/** The window name of the teacher's class page. "Back to the class" uses it to return to that window. */
-export const classPage = "tabraft-class";
+const key = "tabraft.left";
 
 type Room = Pick<State["room"], "name" | "link">;
 
@@ -21,16 +17,6 @@ export function openNewRoom(from: Room | undefined): void {
 export function leftRoom({ name, guest }: State["room"]): Room | undefined {
   const left = rememberedAs<Partial<Room>>(key, {});
   return left.link && left.name !== name && !guest ? (left as Room) : undefined;
-}
-
-/** Records the room of the class that this browser teaches. */
-export function noteClassRoom({ name }: Pick<Room, "name">): void {
-  remember(classKey, name);
-}
-
-/** Reports whether this is the room of the class that this browser teaches. */
-export function isClassRoom({ name, guest }: State["room"]): boolean {
-  return guest && remembered(classKey) === name;
 }
 
 /** Returns to the previous room. If the current room holds any data, it is remembered as the new previous room. */

@@ -4,7 +4,8 @@
 import type { State } from "../../client/api";
 import { button, h, renew, say, set } from "../../ui/dom";
 import { TextDebouncer } from "../debounce";
-import { openNewRoom, classPage, goBack, isClassRoom, leftRoom } from "../left-room";
+import { openNewRoom, goBack, leftRoom } from "../left-room";
+import { classPage, isClassRoom } from "../../membership/teacher-room";
 import { live } from "../live";
 import { isPhone, pausedTabsText } from "../phone";
 import { at } from "../../ui/site";

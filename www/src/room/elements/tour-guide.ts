@@ -7,7 +7,7 @@ import { at } from "../../ui/site";
 import { crashedServers } from "../crashed-servers";
 import { lastElection } from "../election";
 import { openAnotherTab } from "../invitation";
-import { isClassRoom } from "../left-room";
+import { isClassRoom } from "../../membership/teacher-room";
 import { live } from "../live";
 import { cutOff } from "../network";
 import { isPhone } from "../phone";
