@@ -4,7 +4,7 @@
 import { toLink } from "../ui/bytes";
 import { classKey } from "./entry";
 import type { Client } from "../client/client";
-import type { CodeEditor } from "../lab/editor/code-editor";
+import type { EditorElement } from "../coursework/editor-element";
 import { collectPaper, hasBegunQuiz, hasUnsentAnswers } from "./paper";
 import { classQuiz, classTime, timeLeft } from "./quiz";
 import { pack } from "../learn/link";
@@ -53,7 +53,7 @@ declare global {
 /** Reports whether the device can run the lab's compiler, which phones cannot. */
 const isLaptop = () => !matchMedia("(pointer: coarse)").matches;
 /** Reports whether code cannot be written on this page. A tablet that has opened the lab anyway has an editor. */
-const isPhone = () => !isLaptop() && document.querySelector<CodeEditor>("code-editor")?.readOnly !== false;
+const isPhone = () => !isLaptop() && document.querySelector<EditorElement>("code-editor")?.readOnly !== false;
 /** The lab generates a paper about the student's own Raft, and then opens the quiz's page. */
 const quizPath = () => (progress().tests > 0 && isLaptop() && !hasBegunQuiz() ? "lab/#exam" : "lab/exam/");
 

@@ -1,7 +1,7 @@
 // window.lab is the page's API for teachers' scripts and for tests. It is defined once the student's files are open.
 
 import type { RuleState } from "./results/figure";
-import type { Outcome } from "./run/program";
+import type { Outcome } from "../coursework/outcome";
 import type { Problem, SourceFile } from "./editor/source";
 
 export interface LabApi {

@@ -17,6 +17,7 @@ import type { Problem } from "./source";
 import { listReferences, renameSymbol } from "./symbols";
 import { theme } from "./theme";
 import { hover, showHover, signatureHelp } from "./tooltips";
+import type { EditorElement } from "../../coursework/editor-element";
 
 /** The description of the editor for screen readers. */
 const label = "Go code. Tab indents; press Escape and then Tab to leave.";
@@ -40,7 +41,7 @@ export interface Marked extends Problem {
 
 const fields = { history: cm.historyField };
 
-export class CodeEditor extends HTMLElement implements Commands {
+export class CodeEditor extends HTMLElement implements Commands, EditorElement {
   /** Emitted with the reason why a command has failed. */
   readonly failed = new Emitter<string>();
   /** Emitted for each edit of the open file. */

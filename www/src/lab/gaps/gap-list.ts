@@ -10,7 +10,6 @@
 // there are, and a gap without its comment is its whole function.
 
 import type { Code } from "../../pictures/recording";
-import type { BrokenRule } from "../run/runs";
 import { folderOf, type SourceFile } from "../editor/source";
 
 const comment = /\/\/ GAP (\d+): (.+?)(?: ---|\. Then run (\w+)\.)/;
@@ -35,6 +34,12 @@ export interface Gap {
   /** Like `text`, but with the comments that follow code in a line. Older versions stored this form. */
   commentedText: string;
   within: GoFunction;
+}
+
+/** A failed test, and the rule that it found broken. */
+export interface BrokenRule {
+  test: string;
+  rule: string;
 }
 
 interface GoFunction {

@@ -6,7 +6,7 @@ import type { Files } from "../editor/files";
 import type { Gaps, Step } from "../gaps/gaps";
 import type { Runs } from "../run/runs";
 import type { TestRuns } from "../run/test-runs";
-import { isClean } from "../run/program";
+import { isClean } from "../../coursework/outcome";
 import { recordedStart, type Start, Stepper } from "./stepper";
 
 export class DebugMode {

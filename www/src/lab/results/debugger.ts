@@ -14,7 +14,7 @@ import { legend, Trace } from "../../pictures/trace";
 import { sameStep } from "../../pictures/trace-rows";
 import type { Model } from "../model";
 import { delays, type Investigation } from "../run/investigation";
-import { hasProblem, type Outcome } from "../run/program";
+import { hasProblem, type Outcome } from "../../coursework/outcome";
 import { keyButton, withArrowKeys } from "./controls";
 import { analyze, appliedIndex, compare, type Analysis } from "./evidence";
 import { VariablesPane } from "./variables-pane";

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { laneName } from "../../pictures/steps";
 import type { Timeline, TimelineEvent } from "../../pictures/timeline";
 import { lanesOf, rowsOf, unfold, type Track } from "../../pictures/trace-rows";
-import type { Outcome } from "../run/program";
+import type { Outcome } from "../../coursework/outcome";
 import { analyze, changedMessage, compare } from "./evidence";
 import { failureVerdict, resultsOf, splitSentence, whatIfVerdict } from "./verdict";
 

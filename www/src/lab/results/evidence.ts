@@ -5,7 +5,7 @@ import { stepsOf } from "../../pictures/step-grouping";
 import { isClient, stepAt, type Lane, type Message, type Step } from "../../pictures/steps";
 import type { Timeline, TimelineEvent } from "../../pictures/timeline";
 import { plainTrack, sameStep, type Tag, type Track } from "../../pictures/trace-rows";
-import { hasProblem, type Outcome } from "../run/program";
+import { hasProblem, type Outcome } from "../../coursework/outcome";
 import type { Change } from "../protocol";
 
 /** The debugger adds context steps to a failure only while the evidence takes fewer rows than this. */

@@ -3,7 +3,8 @@
 
 import { button, h, say, set } from "../../ui/dom";
 import { isOpen } from "../../ui/disclosure";
-import type { BrokenRule, Runs } from "../run/runs";
+import type { Runs } from "../run/runs";
+import type { BrokenRule } from "../gaps/gap-list";
 import type { Statement } from "../protocol";
 
 /**

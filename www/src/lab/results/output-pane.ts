@@ -2,8 +2,9 @@
 
 import { h, say } from "../../ui/dom";
 import { formatThousands } from "../../ui/labels";
-import { longOutput, type ProgramOutput } from "../run/output";
-import type { Outcome } from "../run/program";
+import { longOutput } from "../run/output";
+import type { ProgramOutput } from "../../coursework/outcome";
+import type { Outcome } from "../../coursework/outcome";
 
 /** The lines are drawn in blocks of this size. The browser lays out only the blocks in view. */
 const blockSize = 200;

@@ -2,7 +2,7 @@
 
 import { drawOnce, h, say } from "../../ui/dom";
 import { seconds } from "../../pictures/timeline";
-import { hasProblem, type Outcome } from "../run/program";
+import { hasProblem, type Outcome } from "../../coursework/outcome";
 import { sentences } from "./verdict";
 import type { Finding } from "../protocol";
 

@@ -8,7 +8,7 @@ import type { Gap } from "../gaps/gaps";
 import type { Model } from "../model";
 import type { NotYet } from "../protocol";
 import type { Investigation } from "../run/investigation";
-import { hasProblem, isClean, type Outcome } from "../run/program";
+import { hasProblem, isClean, type Outcome } from "../../coursework/outcome";
 import type { TestRuns } from "../run/test-runs";
 import { writeVariant } from "../run/variant";
 import { keyButton, withLinks } from "./controls";

@@ -2,7 +2,7 @@
 
 import { describeMessage } from "../../pictures/step-text";
 import type { MessageSent } from "../../pictures/timeline";
-import { hasProblem, type Outcome } from "../run/program";
+import { hasProblem, type Outcome } from "../../coursework/outcome";
 import type { TestRuns } from "../run/test-runs";
 import type { Change, NotYet } from "../protocol";
 

@@ -3,7 +3,7 @@
 
 import { Requests } from "../../client/requests";
 import { inflate } from "../../ui/bytes";
-import type { ProgramOutput } from "../run/output";
+import type { ProgramOutput } from "../../coursework/outcome";
 import { Program } from "../run/program";
 import { Sandbox } from "../run/sandbox";
 import type { ToProgram } from "./api";

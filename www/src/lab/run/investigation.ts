@@ -4,7 +4,8 @@
 
 import { Emitter } from "../../ui/emitter";
 import type { Builds } from "../compile/builds";
-import { hasProblem, isClean, notRecorded, type Outcome, type Program, type Variant } from "./program";
+import { notRecorded, type Program, type Variant } from "./program";
+import { hasProblem, isClean, type Outcome } from "../../coursework/outcome";
 import type { TestRuns } from "./test-runs";
 import type { Change } from "../protocol";
 

@@ -1,10 +1,6 @@
 // Keeps the end of what a program prints.
 
-/** The end of a program's output, and the number of earlier lines that were dropped. */
-export interface ProgramOutput {
-  text: string;
-  dropped: number;
-}
+import type { ProgramOutput } from "../../coursework/outcome";
 
 export interface OutputLimit {
   lines: number;

@@ -5,16 +5,12 @@ import { remember, remembered } from "../../client/web-storage";
 import { Investigation } from "./investigation";
 import type { Builds } from "../compile/builds";
 import type { Files } from "../editor/files";
-import { hasProblem, isClean, type Outcome, type Program } from "./program";
+import type { Program } from "./program";
+import { hasProblem, isClean, type Outcome } from "../../coursework/outcome";
 import { Queue } from "./queue";
 import { type StoredResult, TestRuns } from "./test-runs";
 import type { Lab } from "../protocol";
-
-/** A failed test, and the rule that it found broken. */
-export interface BrokenRule {
-  test: string;
-  rule: string;
-}
+import type { BrokenRule } from "../gaps/gap-list";
 
 /**
  * Random seeds are small enough to read aloud, and come from two ranges. Seeds up to seedRange keep Go's own goroutine

@@ -2,7 +2,8 @@
 
 import { Emitter } from "../../ui/emitter";
 import type { Files } from "../editor/files";
-import { hasProblem, isClean, type Outcome, type Program } from "./program";
+import type { Program } from "./program";
+import { hasProblem, isClean, type Outcome } from "../../coursework/outcome";
 import type { Test } from "../protocol";
 
 /** A test's stored results, without timelines, reports and output. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import type { Outcome } from "../run/program";
+import type { Outcome } from "../../coursework/outcome";
 import { displacedService, migrateStored } from "./migrate";
 
 /** Returns a test's results as the first release stored them. */
