@@ -13,7 +13,7 @@ import { ElectionNote } from "./elements/election-note";
 import { FactsLine } from "./elements/facts-line";
 import { ConflictDialog } from "./elements/conflict-dialog";
 import { ForceCluster } from "./elements/force-cluster";
-import { InviteDialog } from "./elements/invite-dialog";
+import { RoomInvite } from "./elements/room-invite";
 import { KeysHelp } from "./elements/keys-help";
 import { LessonGuide } from "./elements/lesson-guide";
 import { LogTable } from "./elements/log-table";
@@ -83,7 +83,7 @@ customElements.define("tabraft-map", MapTable);
 customElements.define("tab-set", TabSet);
 customElements.define("tabraft-facts", FactsLine);
 customElements.define("tabraft-keys", KeysHelp);
-customElements.define("tabraft-invite", InviteDialog);
+customElements.define("tabraft-invite", RoomInvite);
 customElements.define("tabraft-anew", ForceCluster);
 customElements.define("tabraft-conflict", ConflictDialog);
 

@@ -4,11 +4,20 @@ import { copy } from "../../ui/clipboard";
 import { hasWebRTC } from "../../platform/webrtc";
 import { button, dialog, h, say } from "../../ui/dom";
 import { qrCode } from "../../ui/qr";
-import { live } from "../live";
+import type { State, Tabraft } from "../../client/api";
 import { shareableLinks, signalAddress } from "../../ui/site";
 import { newLinkText } from "../../ui/labels";
 
+/** A room whose link can be renewed. `state` and `api` are undefined until its server is up. */
+export interface RenewableRoom {
+  readonly state: State | undefined;
+  readonly api: Pick<Tabraft, "newLink"> | undefined;
+  watch(fn: (state: State) => void): void;
+}
+
 export class InviteDialog extends HTMLElement {
+  /** A subclass sets this if the room's link can be renewed. That of a lab room cannot. */
+  declare protected readonly room?: RenewableRoom;
   #dialog = dialog({ "aria-labelledby": "invite-title" });
   #qrCode = h("div", { class: "code" });
   #addresses = h("select", { "aria-label": "Address" });
@@ -52,7 +61,7 @@ export class InviteDialog extends HTMLElement {
     this.#addresses.addEventListener("change", () => this.#show(this.#addresses.value));
     this.append(this.#dialog);
     this.#renew.addEventListener("toggle", () => this.#renew.scrollIntoView({ block: "nearest" }));
-    live.watch((state) => {
+    this.room?.watch((state) => {
       if (!this.#dialog.open) return;
       say(this.#consequence, newLinkText(state));
       if (state.room.link !== this.#roomLink) void this.#renewed(state.room.link);
@@ -62,8 +71,9 @@ export class InviteDialog extends HTMLElement {
   /** Opens the dialog for a link, whose host may be localhost. */
   async open(own: string): Promise<void> {
     this.#renew.open = false;
-    this.#renew.hidden = own !== live.state?.room.link; // the link of a lab room cannot be renewed
-    if (live.state) say(this.#consequence, newLinkText(live.state));
+    const state = this.room?.state;
+    this.#renew.hidden = own !== state?.room.link;
+    if (state) say(this.#consequence, newLinkText(state));
     say(this.#status, "");
     await this.#load(own);
     if (!this.#dialog.open) this.#dialog.showModal();
@@ -91,7 +101,7 @@ export class InviteDialog extends HTMLElement {
   async #newLink(): Promise<void> {
     say(this.#status, "");
     try {
-      await live.api?.newLink();
+      await this.room?.api?.newLink();
     } catch (error) {
       say(this.#status, `The link may not have changed: ${(error as Error).message}`);
     }
