@@ -10,7 +10,7 @@
 //   signal  carries a payload, as with the signaling server
 
 import { joined } from "../ui/bytes";
-import { newWorker, scriptOf } from "../client/program";
+import { newWorker, scriptOf } from "../platform/program";
 import type { Peer } from "./peer";
 
 /** The part of a WebSocket that Signaling uses. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 
-import { remember, remembered } from "../client/web-storage";
+import { remember, remembered } from "../platform/web-storage";
 import { freshStart, noteQuizResult, noteLab, noteLesson, progress } from "../ui/progress";
 import { codeOf, keysOf, readKey } from "./crypto";
 import { arrivalIn, identify, joinClass, leaveClass, memberOf } from "./enrollment";

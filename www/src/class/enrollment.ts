@@ -7,7 +7,7 @@
 // last user, who may have been in another class. So the browser counts its users, and a Membership has the number of
 // its student. The work is that student's only while no further user has been counted.
 
-import { remember, remembered, rememberedAs } from "../client/web-storage";
+import { remember, remembered, rememberedAs } from "../platform/web-storage";
 import { toLink } from "../ui/bytes";
 import { forgetGuesses, progress, startAfresh } from "../ui/progress";
 import { codeOf, idOf, keysOf, readKey } from "./crypto";

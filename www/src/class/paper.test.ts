@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { remember } from "../client/web-storage";
+import { remember } from "../platform/web-storage";
 import { readQuestions, resultOf, storedPaper, type Question } from "./paper";
 import { readQuiz } from "./quiz";
 import { readResult } from "./result";

@@ -4,7 +4,7 @@
 
 import { membership } from "./entry";
 import { papersOf } from "./record";
-import { forget, remember, remembered } from "../client/web-storage";
+import { forget, remember, remembered } from "../platform/web-storage";
 import { forgetQuizResult, noteQuizResult, progress } from "../ui/progress";
 import type { Timeline } from "../pictures/timeline";
 import { classQuiz, classTime, hasEnded, liveQuiz, timeLeft } from "./quiz";

@@ -1,8 +1,8 @@
 // Stores classes in the teacher's browser and in files.
 
 import { toLink } from "../ui/bytes";
-import { forget, remember, remembered, rememberedInTab, rememberInTab } from "../client/web-storage";
-import { Database } from "../lab/workspace/indexed-db";
+import { forget, remember, remembered, rememberedInTab, rememberInTab } from "../platform/web-storage";
+import { Database } from "../platform/indexed-db";
 import { maxFacts, readFacts } from "./facts";
 import { studentKeys, teacherKeys } from "./member";
 import { resultKeys } from "./marks";

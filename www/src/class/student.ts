@@ -9,7 +9,7 @@ import { collectPaper, hasBegunQuiz, hasUnsentAnswers } from "./paper";
 import { classQuiz, classTime, timeLeft } from "./quiz";
 import { pack } from "../learn/link";
 import { linkFields } from "../ui/link";
-import { remembered } from "../client/web-storage";
+import { remembered } from "../platform/web-storage";
 import { freshStart, noted, noteLesson, noteWork, progress } from "../ui/progress";
 import { at, signalAddress } from "../ui/site";
 import { ClassStatus, type Connection } from "./class-status";

@@ -18,7 +18,7 @@ import type {
   Updated,
 } from "./api";
 import { lead, lock } from "./lock";
-import { Requests } from "./requests";
+import { Requests } from "../platform/requests";
 import { deleteMachine } from "./machine/delete";
 import { machine, type Host } from "./machine/machine";
 import { readMachine } from "./machine/read";

@@ -4,7 +4,7 @@
 //
 // It implements only what tabraft uses: negotiated channels, ICE candidates, and the connection state.
 
-import { Requests } from "./requests";
+import { Requests } from "../platform/requests";
 
 /** A request from the Worker to the page. */
 export type ConnectionRequest = { connection: number } & (

@@ -2,7 +2,7 @@
 // created, or has opened by its name. Keys that a program passes are never stored, so they stay under its control.
 
 import type { State, Tabraft } from "./api";
-import { forget, remember, rememberedAs } from "./web-storage";
+import { forget, remember, rememberedAs } from "../platform/web-storage";
 
 interface RememberedKey {
   key?: string;

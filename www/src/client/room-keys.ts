@@ -1,7 +1,7 @@
 // Where <RoomProvider invitation> stores rooms: see react/tab-room.ts. This is a file of its own, so that join() and
 // deleteRoom() can forget a room without containing the rest.
 
-import { forget, remembered, rememberedInTab, rememberInTab } from "./web-storage";
+import { forget, remembered, rememberedInTab, rememberInTab } from "../platform/web-storage";
 
 export const keysOf = (storage: string): { tab: string; clicks: string; obsolete: string } => ({
   /** In sessionStorage: the tab's room. */

@@ -4,7 +4,7 @@
 import { ClaimResponder } from "./claims";
 import { Connections } from "./peer-connection-host";
 import { hasWebRTC } from "../platform/webrtc";
-import { newWorker } from "./program";
+import { newWorker } from "../platform/program";
 import type { StartMessage, WorkerEvent } from "./server.worker";
 
 /**

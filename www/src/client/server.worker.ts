@@ -9,7 +9,7 @@ import {
   type ConnectionRequest,
 } from "./peer-connection";
 import type { Claim } from "./claims";
-import { runGo, type GoRuntime } from "./go";
+import { runGo, type GoRuntime } from "../platform/go";
 import { keepOutput } from "./output";
 import * as runs from "./incarnations";
 

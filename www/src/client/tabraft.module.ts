@@ -3,14 +3,14 @@
 
 import type { Failure, Options, State, Tabraft } from "./api";
 import { afterLeaving, checkQuorum, newRoom, shareCluster } from "./join";
-import { loadProgram, scriptOf } from "./program";
+import { loadProgram, scriptOf } from "../platform/program";
 import { findKey, followKey, forgetDamagedKey, forgetKey } from "./remembered-keys";
 import { forgetRoom, keysOf } from "./room-keys";
 import { Server } from "./server";
 import { noInvitation } from "./status";
 import { failure } from "./store";
 import { start } from "./tabraft";
-import { rememberInTab } from "./web-storage";
+import { rememberInTab } from "../platform/web-storage";
 
 // www/dev/pack fills these in: the program's URL relative to this module, the Worker's script, and the signaling
 // server's relative URL, if there is one.

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { test } from "node:test";
 import type { Page, State, Tabraft } from "./api";
-import { scriptOf } from "./program";
+import { scriptOf } from "../platform/program";
 import { start } from "./tabraft";
 
 /** A Worker that only records its messages. */

@@ -4,8 +4,8 @@
 import type { Page, State } from "./api";
 import { Client } from "./client";
 import { Extras } from "./extras";
-import { renewScript } from "./program";
-import { rememberedInTab, rememberInTab } from "./web-storage";
+import { renewScript } from "../platform/program";
+import { rememberedInTab, rememberInTab } from "../platform/web-storage";
 import { isRemoved } from "./status";
 import { Server, type ServerFiles } from "./server";
 

@@ -5,7 +5,7 @@ import { readFile } from "node:fs/promises";
 import { clearTimeout, setImmediate, setTimeout } from "node:timers"; // fake timers replace only the global ones
 import type { Page, Tabraft, Voting } from "./api";
 import { Client } from "./client";
-import { runGo, type GoRuntime } from "./go";
+import { runGo, type GoRuntime } from "../platform/go";
 import { checkQuorum } from "./join";
 import { failure } from "./store";
 import type { Room, RoomOptions } from "./testing-api";

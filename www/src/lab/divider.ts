@@ -1,7 +1,7 @@
 // The divider between the editor and the tests, which moves by dragging or by the arrow keys.
 
 import { h, onKey, set } from "../ui/dom";
-import { remember, remembered } from "../client/web-storage";
+import { remember, remembered } from "../platform/web-storage";
 
 const storageKey = "tabraft-lab-divider";
 /** The editor's share of the width, in percent. */

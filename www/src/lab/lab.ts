@@ -6,7 +6,7 @@
 
 import { inClass } from "../class/entry";
 import { newPaper, readQuestions, storePaper } from "../class/paper";
-import { loadScript, loadText } from "../client/program";
+import { loadScript, loadText } from "../platform/program";
 import { button, h } from "../ui/dom";
 import { linkFields } from "../ui/link";
 import { noteLab, progress } from "../ui/progress";

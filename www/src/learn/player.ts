@@ -3,7 +3,7 @@
 // happened.
 
 import { linkFields } from "../ui/link";
-import { rememberedInTab, rememberInTab } from "../client/web-storage";
+import { rememberedInTab, rememberInTab } from "../platform/web-storage";
 import { momentOf, placeAt, type Moment, type Timeline, type TimelineEvent } from "../pictures/timeline";
 import type { Opened, Playhead, Snapshot, Stage } from "./stage";
 

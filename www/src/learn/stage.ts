@@ -13,9 +13,9 @@ import {
   type TimelineEvent,
   type TimelineServer,
 } from "../pictures/timeline";
-import { Requests } from "../client/requests";
+import { Requests } from "../platform/requests";
 import { linkFields } from "../ui/link";
-import { loadProgram, loadScript } from "../client/program";
+import { loadProgram, loadScript } from "../platform/program";
 import { pack, unpack } from "./link";
 import { migrateScenario } from "./migrate";
 import type { Answer, Call, Start } from "./stage.worker";

@@ -1,7 +1,7 @@
 // The room that a teacher has opened for the class. The teacher's page records it, and the first page recognizes it.
 
 import type { State } from "../client/api";
-import { remember, remembered } from "../client/web-storage";
+import { remember, remembered } from "../platform/web-storage";
 
 const classKey = "tabraft.classroom";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { remember } from "../client/web-storage";
+import { remember } from "../platform/web-storage";
 import { dismissNotice, isNoticeDismissed } from "./archive-notices";
 
 test("dismissing a notice does not bring back another, nor one that an earlier version has stored", () => {

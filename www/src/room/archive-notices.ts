@@ -1,6 +1,6 @@
 // Which notices about archived servers were dismissed. The tabs of a browser share this, but may show different ones.
 
-import { remember, remembered } from "../client/web-storage";
+import { remember, remembered } from "../platform/web-storage";
 
 /** The storage key of the archived servers' IDs, with spaces between them. */
 const key = "tabraft.kept";

@@ -2,9 +2,9 @@
 
 import type { Settings, Tabraft } from "../client/api";
 import type { Client } from "../client/client";
-import { remember, rememberedAs } from "../client/web-storage";
+import { remember, rememberedAs } from "../platform/web-storage";
 import { signalAddress } from "../ui/site";
-import { loadProgram, loadScript, scriptOf } from "../client/program";
+import { loadProgram, loadScript, scriptOf } from "../platform/program";
 import { start } from "../client/tabraft";
 import { bytes } from "../ui/labels";
 

@@ -1,7 +1,7 @@
 // Switching rooms. The page remembers the previous room, so that starting a new one loses nothing.
 
 import type { State } from "../client/api";
-import { remember, rememberedAs } from "../client/web-storage";
+import { remember, rememberedAs } from "../platform/web-storage";
 
 const key = "tabraft.left";
 

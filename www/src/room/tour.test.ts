@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Member, State } from "../client/api";
-import { forget } from "../client/web-storage";
+import { forget } from "../platform/web-storage";
 import type { Mark } from "../pictures/ring-commands";
 import type { ElectionSummary } from "./election";
 import { followTour, storeStage, type Scene, type Stage, type Step } from "./tour";

@@ -5,7 +5,7 @@
 // it on detours too. Advice that the state does not call for is left out.
 
 import type { Member, State } from "../client/api";
-import { remember, remembered } from "../client/web-storage";
+import { remember, remembered } from "../platform/web-storage";
 import { hasUnlistedLeader, isAway, mayReopen, nameOf, namesOf, reachesMajority, shareOfVoters } from "../ui/labels";
 import type { ElectionSummary } from "./election";
 import { pausedTabsText } from "./phone";

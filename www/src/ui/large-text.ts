@@ -2,7 +2,7 @@
 // the browser remembers the choice.
 
 import { linkFields } from "./link";
-import { remember, remembered } from "../client/web-storage";
+import { remember, remembered } from "../platform/web-storage";
 
 const key = "tabraft.hall";
 

@@ -1,7 +1,7 @@
 // The user's progress: lessons, gaps, tests, bugs found, and whether their own Raft has run in tabs. It is kept in
 // localStorage, shown in "My progress", and reported to the teacher in a class.
 
-import { forget, remember, remembered, rememberedAs } from "../client/web-storage";
+import { forget, remember, remembered, rememberedAs } from "../platform/web-storage";
 
 /** The lessons' permanent ids by title, in lesson order (raft/stage/lessons). An id is not a lesson's position. */
 export const lessonIds = {

@@ -1,7 +1,7 @@
 // Keyboard shortcuts that act anywhere on a page. Dictation and screen readers type single characters for purposes of
 // their own, so a user can switch those shortcuts off, for all pages of the browser (WCAG 2.1.4).
 
-import { forget, remember, remembered } from "../client/web-storage";
+import { forget, remember, remembered } from "../platform/web-storage";
 import { h, onKey } from "./dom";
 
 const key = "tabraft.shortcuts";

@@ -1,6 +1,6 @@
 // The theme: light, dark, or the system's. The browser remembers the choice.
 
-import { remember, remembered } from "../client/web-storage";
+import { remember, remembered } from "../platform/web-storage";
 
 export type Theme = "auto" | "light" | "dark";
 

@@ -4,7 +4,7 @@
 import { answer, collectPaper, handIn, newPaper, storedPaper, storePaper, type Paper } from "../paper";
 import { liveQuiz } from "../quiz";
 import { countCorrect } from "../result";
-import { remembered } from "../../client/web-storage";
+import { remembered } from "../../platform/web-storage";
 import { fromBase64, toBase64, toLink } from "../../ui/bytes";
 import { Emitter } from "../../ui/emitter";
 import { noted, progress } from "../../ui/progress";

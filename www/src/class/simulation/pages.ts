@@ -1,7 +1,7 @@
 // The pages of the teacher and of the students. They connect the product's models as teacher.ts, student.ts and lab.ts
 // do, but draw nothing, and send their messages without encryption.
 
-import { remembered } from "../../client/web-storage";
+import { remembered } from "../../platform/web-storage";
 import type { CodeEditor } from "../../lab/editor/code-editor";
 import { recordProgress } from "../../lab/gaps/progress";
 import { Model } from "../../lab/model";

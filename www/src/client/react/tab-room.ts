@@ -10,7 +10,7 @@
 // A room is the fields of its invitation, or "" for the browser's own. Addresses have no fragment, like a referrer.
 
 import { keysOf } from "../room-keys";
-import { forget, remember, rememberedAs, rememberedInTab, rememberInTab } from "../web-storage";
+import { forget, remember, rememberedAs, rememberedInTab, rememberInTab } from "../../platform/web-storage";
 
 /** The parts of the Navigation API that this file uses. Older browsers lack it. */
 interface Navigation extends EventTarget {

@@ -10,7 +10,7 @@ import { laneName, stepAt, type Step } from "../../pictures/steps";
 import { seconds, type Timeline, type Violation } from "../../pictures/timeline";
 import { legend, Trace } from "../../pictures/trace";
 import type { Track } from "../../pictures/trace-rows";
-import { remember, rememberedAs } from "../../client/web-storage";
+import { remember, rememberedAs } from "../../platform/web-storage";
 import { storeForOffline } from "../../ui/offline";
 import { applyTheme } from "../../ui/theme";
 import { addPracticeTabs } from "../practice";

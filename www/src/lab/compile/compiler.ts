@@ -1,7 +1,7 @@
 // The messages between the page and compiler.worker.ts, and explanations of the compiler's errors.
 
-import { Requests } from "../../client/requests";
-import { loadScript } from "../../client/program";
+import { Requests } from "../../platform/requests";
+import { loadScript } from "../../platform/program";
 import { joinImports, packagesByName } from "../editor/imports";
 import type { Problem, SourceFile } from "../editor/source";
 import type { ErrorHint, Lab } from "../protocol";

@@ -14,7 +14,7 @@ import {
 } from "./packages";
 import { packageName, type Problem, type SourceFile } from "../editor/source";
 import { Tool } from "./tool";
-import { loadProgram } from "../../client/program";
+import { loadProgram } from "../../platform/program";
 import type { Lab } from "../protocol";
 
 const folder = "/work";

@@ -9,7 +9,7 @@
 //
 // See raft/lab/tool/compiler/patches/1-tasks.patch.
 
-import type { GoRuntime } from "../../client/go";
+import type { GoRuntime } from "../../platform/go";
 import type { MemoryFiles } from "./memory-files";
 
 /** The memory for compiling or linking a Raft, in 64 KiB pages. It is reserved at once, because WebKit copies the whole

@@ -1,7 +1,7 @@
 // The page's handle on the language service, which knows the types in the student's files. It runs in a Worker: see
 // raft/lab/tool/language, whose request.go defines the requests and the answers.
 
-import { Requests } from "../../client/requests";
+import { Requests } from "../../platform/requests";
 import { Emitter } from "../../ui/emitter";
 import type { Declaration, Field } from "../protocol";
 import type { Rewritten } from "../races/race-check";

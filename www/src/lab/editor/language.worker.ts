@@ -1,7 +1,7 @@
 // Runs the language service of wasm/cmd/labfiles, for language.ts. In the Worker's script, wasm_exec.js precedes this
 // file.
 
-import type { GoRuntime } from "../../client/go";
+import type { GoRuntime } from "../../platform/go";
 import type { LanguageProgram, Question, Reply } from "./language";
 
 const world = globalThis as unknown as {

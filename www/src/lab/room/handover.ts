@@ -3,7 +3,7 @@
 // another browser, and the demo.
 
 import { at } from "../../ui/site";
-import { Database } from "../workspace/indexed-db";
+import { Database } from "../../platform/indexed-db";
 import { deflate } from "../../ui/bytes";
 
 export interface Packed {

@@ -7,9 +7,9 @@
 // elements).
 
 import { hasWebRTC } from "../../platform/webrtc";
-import { loadProgram, loadScript } from "../../client/program";
+import { loadProgram, loadScript } from "../../platform/program";
 import { type ServerFiles, Server } from "../../client/server";
-import { rememberedInTab, rememberInTab } from "../../client/web-storage";
+import { rememberedInTab, rememberInTab } from "../../platform/web-storage";
 import { deflate } from "../../ui/bytes";
 import { linkFields } from "../../ui/link";
 import { leaveFrames, signalAddress } from "../../ui/site";

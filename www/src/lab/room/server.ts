@@ -1,7 +1,7 @@
 // One server that runs in this tab. The student's program runs in the sandbox, and the room's program
 // (wasm/cmd/labroom) carries the server's RPCs and stores its persistent state.
 
-import { Requests } from "../../client/requests";
+import { Requests } from "../../platform/requests";
 import { inflate } from "../../ui/bytes";
 import type { ProgramOutput } from "../../coursework/outcome";
 import { Program } from "../run/program";

@@ -1,7 +1,7 @@
 // Schedules runs of the course's tests on a pool of Workers, and tracks which part and test are selected.
 
 import { Emitter } from "../../ui/emitter";
-import { remember, remembered } from "../../client/web-storage";
+import { remember, remembered } from "../../platform/web-storage";
 import { Investigation } from "./investigation";
 import type { Builds } from "../compile/builds";
 import type { Files } from "../editor/files";

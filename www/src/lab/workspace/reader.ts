@@ -1,7 +1,7 @@
 // Reads imported work: saved files, links, and checkouts of a course. It runs wasm/cmd/labfiles, which shares its code
 // with `tabraft lab run`.
 
-import { loadProgram, loadScript } from "../../client/program";
+import { loadProgram, loadScript } from "../../platform/program";
 import type { SourceFile } from "../editor/source";
 
 export interface InputFile {

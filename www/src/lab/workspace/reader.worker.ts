@@ -1,6 +1,6 @@
 // Runs wasm/cmd/labfiles once, for reader.ts. In the Worker's script, wasm_exec.js precedes this file.
 
-import type { GoRuntime } from "../../client/go";
+import type { GoRuntime } from "../../platform/go";
 import type { InputFile } from "./reader";
 
 const globals = globalThis as unknown as {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { remember, spareCopyKey } from "../../client/web-storage";
+import { remember, spareCopyKey } from "../../platform/web-storage";
 import { hadWork, maxCopyLength, readSpareCopy, writeSpareCopy } from "./spare-copy";
 import type { Stored } from "./stored-work";
 

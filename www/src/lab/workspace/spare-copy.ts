@@ -1,7 +1,7 @@
 // A second copy of the stored work. When the disk runs low, Chromium deletes a site's databases, but not its
 // localStorage. Work that does not fit leaves an empty value, so that its loss is not taken for a first visit.
 
-import { remembered, rememberedAs, spareCopyKey } from "../../client/web-storage";
+import { remembered, rememberedAs, spareCopyKey } from "../../platform/web-storage";
 import { migrateStored, type AnyStored } from "./migrate";
 import type { Stored } from "./stored-work";
 

@@ -8,7 +8,7 @@
 // Several tabs can edit at once: see sync.ts. If the browser deletes the database, a copy stands in for "now": see
 // spare-copy.ts.
 
-import { Database } from "./indexed-db";
+import { Database } from "../../platform/indexed-db";
 import { migrateStored, migrateWork, type AnyStored } from "./migrate";
 import { hadWork, readSpareCopy, writeSpareCopy } from "./spare-copy";
 import type { SourceFile } from "../editor/source";

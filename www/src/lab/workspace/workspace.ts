@@ -1,7 +1,7 @@
 // The workspace stores the student's work in the browser, and keeps its earlier versions.
 
 import { button, download, h, set } from "../../ui/dom";
-import { rememberedInTab, rememberInTab } from "../../client/web-storage";
+import { rememberedInTab, rememberInTab } from "../../platform/web-storage";
 import { copyWhenReady } from "../../ui/clipboard";
 import { at } from "../../ui/site";
 import { servePlan, type Plan } from "../../ui/disclosure";
@@ -10,7 +10,7 @@ import { freshStart, noteCodeSetAside } from "../../ui/progress";
 import { packagesImportedBy, serviceIn } from "../compile/packages";
 import { showChanges } from "../editor/changes";
 import type { CodeEditor } from "../editor/code-editor";
-import { causeOf, NewerData } from "./indexed-db";
+import { causeOf, NewerData } from "../../platform/indexed-db";
 import { follow } from "./follow";
 import { showIntroduction } from "../gaps/introduction";
 import { type LinkedCode, unedited, withLink } from "./linked-code";

@@ -1,7 +1,7 @@
 // <tabraft-boot> shows the progress of loading the server program.
 
 import { h, say } from "../../ui/dom";
-import { progressDelay } from "../../client/program";
+import { progressDelay } from "../../platform/program";
 
 export class BootProgress extends HTMLElement {
   #text = h("p", {}, "Loading the server program");

@@ -4,7 +4,7 @@
 import type { Kept, State } from "../../client/api";
 import { button, h, say, set } from "../../ui/dom";
 import { live } from "../live";
-import { remember, remembered } from "../../client/web-storage";
+import { remember, remembered } from "../../platform/web-storage";
 import { dismissNotice, isNoticeDismissed } from "../archive-notices";
 import { count, formatList, nameOf } from "../../ui/labels";
 import { downloadVersion } from "./conflict-dialog";

@@ -2,8 +2,8 @@
 // in iOS browsers, which all use WebKit. The attribute `for` names the data at risk: "cluster" or "lab".
 
 import { button, h } from "../../ui/dom";
-import { evictsStorage } from "../safari";
-import { remember, remembered } from "../../client/web-storage";
+import { evictsStorage } from "../../platform/safari";
+import { remember, remembered } from "../../platform/web-storage";
 
 const key = "tabraft.safari";
 
