@@ -1,6 +1,6 @@
 // Lets the teacher choose how much of a failed test students see now, and from which date they see more.
 
-import { showDialog } from "../lab/dialogs";
+import { showDialog } from "../ui/dialogs";
 import { h } from "../ui/dom";
 import { adds, stepAt, steps, type Step } from "../ui/disclosure";
 import type { Activities } from "./activities";

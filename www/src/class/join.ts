@@ -3,7 +3,7 @@
 
 import { toLink } from "../ui/bytes";
 import { h, say, set } from "../ui/dom";
-import { PageHeader } from "../room/elements/page-header";
+import { PageHeader } from "../ui/page-header";
 import { at, signalAddress, leaveFrames } from "../ui/site";
 import { applyTheme } from "../ui/theme";
 import { newIncarnation } from "./peer";

@@ -18,7 +18,7 @@
 //   simulation/     tests the board with simulated classes
 
 import { button, h, say, set } from "../ui/dom";
-import { PageHeader } from "../room/elements/page-header";
+import { PageHeader } from "../ui/page-header";
 import type { Lab } from "../lab/protocol";
 import { openStage } from "../learn/stage";
 import { classPage } from "../membership/teacher-room";

@@ -1,8 +1,8 @@
 // Builds the lab page: the gaps, the editor, the test runner, and the global keyboard shortcuts.
 
 import { button, h, onKey, popover, set } from "../ui/dom";
-import { PageHeader } from "../room/elements/page-header";
-import { SafariNote } from "../room/elements/safari-note";
+import { PageHeader } from "../ui/page-header";
+import { SafariNote } from "../ui/safari-note";
 import { at } from "../ui/site";
 import { TestRunner } from "./results/test-runner";
 import { CodeEditor } from "./editor/code-editor";

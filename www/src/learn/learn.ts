@@ -1,7 +1,7 @@
 // The /learn/ page: lessons on the simulator. Guesses and reached goals are stored in the browser.
 
 import { button, h, popover, say, set } from "../ui/dom";
-import { PageHeader } from "../room/elements/page-header";
+import { PageHeader } from "../ui/page-header";
 import { linkFields } from "../ui/link";
 import { storeForOffline } from "../ui/offline";
 import { lessonProgress, noted, noteLesson, noteWork, type LessonProgress } from "../ui/progress";

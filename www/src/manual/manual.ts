@@ -2,7 +2,7 @@
 // in place.
 
 import { button, h } from "../ui/dom";
-import { PageHeader } from "../room/elements/page-header";
+import { PageHeader } from "../ui/page-header";
 import { storeForOffline } from "../ui/offline";
 import { applyTheme } from "../ui/theme";
 import { ManualSearch } from "./search";

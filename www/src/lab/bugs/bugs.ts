@@ -2,7 +2,7 @@
 // and the line of code that caused it. raft/lab/tool/mutants/puzzle.go records the runs when the site is built.
 
 import { button, h, say, set } from "../../ui/dom";
-import { PageHeader } from "../../room/elements/page-header";
+import { PageHeader } from "../../ui/page-header";
 import { stateTable } from "../../pictures/state-table";
 import { messageFields } from "../../pictures/step-text";
 import { stepsOf } from "../../pictures/step-grouping";

@@ -2,7 +2,7 @@
 
 import * as cm from "../../../vendor/codemirror.mjs";
 import { button, h } from "../../ui/dom";
-import { showDialog } from "../dialogs";
+import { showDialog } from "../../ui/dialogs";
 import type { Backup } from "../workspace/work-store";
 import type { Files } from "./files";
 import { findRenames } from "./renames";

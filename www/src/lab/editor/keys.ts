@@ -3,7 +3,7 @@
 
 import * as cm from "../../../vendor/codemirror.mjs";
 import { h } from "../../ui/dom";
-import { showDialog } from "../dialogs";
+import { showDialog } from "../../ui/dialogs";
 
 export interface Commands {
   format(): unknown;

@@ -1,7 +1,7 @@
 // Renames the symbol at the cursor, and lists its references.
 
 import type * as cm from "../../../vendor/codemirror.mjs";
-import { askForName } from "../dialogs";
+import { askForName } from "../../ui/dialogs";
 import type { Language } from "./language";
 import type { SearchPanel } from "./search";
 

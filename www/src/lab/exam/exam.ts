@@ -5,7 +5,7 @@ import { membership } from "../../class/entry";
 import { button, h, say, set } from "../../ui/dom";
 import { startAt } from "../../ui/heading";
 import { count } from "../../ui/labels";
-import { PageHeader } from "../../room/elements/page-header";
+import { PageHeader } from "../../ui/page-header";
 import { stateTable } from "../../pictures/state-table";
 import { legend, Trace } from "../../pictures/trace";
 import { plainTrack } from "../../pictures/trace-rows";

@@ -1,7 +1,7 @@
 // The console of a lab room. It sends each line to the student's Clerk or, for a bare Raft, to Start.
 
 import { h, set } from "../../ui/dom";
-import { CommandLine } from "../../room/elements/command-line";
+import { CommandLine } from "../../ui/command-line";
 import type { RoomModel } from "./model";
 
 export class RoomConsole extends CommandLine {

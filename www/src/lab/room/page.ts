@@ -1,8 +1,8 @@
 // Builds the page of a lab room's tab, and redraws it when the model changes.
 
 import { ClusterRing } from "../../pictures/ring";
-import { InviteDialog } from "../../room/elements/invite-dialog";
-import { PageHeader } from "../../room/elements/page-header";
+import { InviteDialog } from "../../ui/invite-dialog";
+import { PageHeader } from "../../ui/page-header";
 import { button, drawOnce, h, popover, say, set } from "../../ui/dom";
 import { at } from "../../ui/site";
 import { showInTabStrip } from "../../ui/tab-strip";

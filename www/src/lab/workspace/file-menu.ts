@@ -1,7 +1,7 @@
 // The File menu, and its commands for single files and earlier versions.
 
 import { button, h } from "../../ui/dom";
-import { askForName, showDialog } from "../dialogs";
+import { askForName, showDialog } from "../../ui/dialogs";
 import { folderOf, packageName } from "../editor/source";
 import { partOf } from "../gaps/services";
 import { menu, type MenuGroup } from "../menu";

@@ -8,7 +8,7 @@ import { cutOff } from "../network";
 import { recentCommands } from "../recent-commands";
 import { duration, membersOf } from "../../ui/labels";
 import { ownValue } from "../../ui/own";
-import { CommandLine } from "./command-line";
+import { CommandLine } from "../../ui/command-line";
 import type { KeysHelp } from "./keys-help";
 import type { WelcomePanel } from "./welcome-panel";
 

@@ -7,7 +7,7 @@ import { at } from "../../ui/site";
 import { invitation, openAnotherTab } from "../invitation";
 import { live } from "../live";
 import { isTouring, storeStage } from "../tour";
-import type { InviteDialog } from "./invite-dialog";
+import type { InviteDialog } from "../../ui/invite-dialog";
 import type { TeachingPanel } from "./teaching-panel";
 
 export const headline = "A Raft cluster in your browser tabs";

@@ -9,7 +9,7 @@ import { live } from "../live";
 import { isPhone } from "../phone";
 import { beginTour, isFirstVisit } from "../tour";
 import { lessonsButton } from "./lessons-button";
-import { partsOf, type CurriculumPart } from "./my-progress";
+import { partsOf, type CurriculumPart } from "../../ui/my-progress";
 import { headline } from "./room-tools";
 
 export class WelcomePanel extends HTMLElement {

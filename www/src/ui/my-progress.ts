@@ -1,9 +1,9 @@
 // The "My progress" dialog, which the header of every page opens.
 
-import { button, dialog, h, set, showOnce } from "../../ui/dom";
-import { progress, lessons, type Progress, serviceGaps } from "../../ui/progress";
-import { shortcutSwitch } from "../../ui/shortcuts";
-import { at } from "../../ui/site";
+import { button, dialog, h, set, showOnce } from "./dom";
+import { progress, lessons, type Progress, serviceGaps } from "./progress";
+import { shortcutSwitch } from "./shortcuts";
+import { at } from "./site";
 
 /** One part of the curriculum: its name, description and progress, and the label and URL of its next step. */
 export interface CurriculumPart {

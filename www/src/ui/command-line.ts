@@ -1,9 +1,9 @@
 // The base class of the consoles: an input line below the earlier commands and their answers. It is used for a tab's
 // server and for a student's program in a lab room.
 
-import type { Failure } from "../../client/api";
-import { button, h, onKey, renew, say, set } from "../../ui/dom";
-import { onShortcut } from "../../ui/shortcuts";
+import type { Failure } from "../client/api";
+import { button, h, onKey, renew, say, set } from "./dom";
+import { onShortcut } from "./shortcuts";
 
 /** The largest number of answers on the page. */
 const maxAnswers = 100;

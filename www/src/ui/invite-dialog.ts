@@ -1,12 +1,12 @@
 // <tabraft-invite> invites others into this room, with a link and a QR code.
 
-import { copy } from "../../ui/clipboard";
-import { hasWebRTC } from "../../platform/webrtc";
-import { button, dialog, h, say } from "../../ui/dom";
-import { qrCode } from "../../ui/qr";
-import type { State, Tabraft } from "../../client/api";
-import { shareableLinks, signalAddress } from "../../ui/site";
-import { newLinkText } from "../../ui/labels";
+import { copy } from "./clipboard";
+import { hasWebRTC } from "../platform/webrtc";
+import { button, dialog, h, say } from "./dom";
+import { qrCode } from "./qr";
+import type { State, Tabraft } from "../client/api";
+import { shareableLinks, signalAddress } from "./site";
+import { newLinkText } from "./labels";
 
 /** A room whose link can be renewed. `state` and `api` are undefined until its server is up. */
 export interface RenewableRoom {

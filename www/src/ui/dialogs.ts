@@ -1,6 +1,6 @@
 // The lab's modal dialogs.
 
-import { button, dialog, h, onKey, showOnce } from "../ui/dom";
+import { button, dialog, h, onKey, showOnce } from "./dom";
 
 /** Shows a dialog with a title and a close button. `kind` is its CSS class. */
 export function showDialog(title: string, kind: string, ...children: Node[]): HTMLDialogElement {

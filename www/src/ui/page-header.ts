@@ -8,12 +8,12 @@
 //
 // On a phone only the primary action is visible, and the others are in a menu.
 
-import { loadClassScript } from "../../class/entry";
-import { button, h, set } from "../../ui/dom";
-import { onShortcut } from "../../ui/shortcuts";
-import { applyLargeText, toggleLargeText } from "../../ui/large-text";
-import { at } from "../../ui/site";
-import { isDark, nextTheme } from "../../ui/theme";
+import { loadClassScript } from "../class/entry";
+import { button, h, set } from "./dom";
+import { onShortcut } from "./shortcuts";
+import { applyLargeText, toggleLargeText } from "./large-text";
+import { at } from "./site";
+import { isDark, nextTheme } from "./theme";
 import { openMyProgress } from "./my-progress";
 
 const sections = [

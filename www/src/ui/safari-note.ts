@@ -1,9 +1,9 @@
 // <safari-note> warns that Safari deletes a site's data after seven days without a visit. It appears only in Safari and
 // in iOS browsers, which all use WebKit. The attribute `for` names the data at risk: "cluster" or "lab".
 
-import { button, h } from "../../ui/dom";
-import { evictsStorage } from "../../platform/safari";
-import { remember, remembered } from "../../platform/web-storage";
+import { button, h } from "./dom";
+import { evictsStorage } from "../platform/safari";
+import { remember, remembered } from "../platform/web-storage";
 
 const key = "tabraft.safari";
 
