@@ -3,10 +3,10 @@
 
 import { inDisplayOrder } from "../ui/choices";
 import { Emitter } from "../ui/emitter";
-import { hasEnded, isLive, orderOf, quizAftermath, readQuiz, timeLeft, type Quiz } from "./quiz";
+import { hasEnded, isLive, orderOf, quizAftermath, readQuiz, timeLeft, type Quiz } from "../membership/quiz";
 import type { Stage } from "../learn/stage";
 import type { Timeline } from "../pictures/timeline";
-import { readPlan, type Plan } from "../ui/disclosure";
+import { readPlan, type Plan } from "../membership/disclosure";
 import {
   countVotes,
   projectorMistakes,

@@ -1,7 +1,7 @@
 // <class-status> is a student's item in the header: the name, the number of completed steps, and the connection to the
 // teacher. Clicking it opens a card with details. It also shows the dialogs that the teacher's commands open.
 
-import { hasOpenQuiz } from "./paper";
+import { hasOpenQuiz } from "../membership/paper";
 import { inDisplayOrder } from "../ui/choices";
 import { copy } from "../ui/clipboard";
 import { button, drawOnce, h, say, set } from "../ui/dom";

@@ -2,7 +2,7 @@
 
 import { showDialog } from "../ui/dialogs";
 import { h } from "../ui/dom";
-import { adds, stepAt, steps, type Step } from "../ui/disclosure";
+import { adds, stepAt, steps, type Step } from "../membership/disclosure";
 import type { Activities } from "./activities";
 
 const titles: Record<Step, string> = {

@@ -5,7 +5,7 @@ import { remember, remembered } from "../platform/web-storage";
 import { freshStart, noteQuizResult, noteLab, noteLesson, progress } from "../ui/progress";
 import { codeOf, keysOf, readKey } from "./crypto";
 import { arrivalIn, identify, joinClass, leaveClass, memberOf } from "./enrollment";
-import { classKey } from "./entry";
+import { classKey } from "../membership/entry";
 
 const teacher = keysOf().publicKey;
 const otherTeacher = keysOf().publicKey;

@@ -11,12 +11,12 @@ import { remember, remembered, rememberedAs } from "../platform/web-storage";
 import { toLink } from "../ui/bytes";
 import { forgetGuesses, progress, startAfresh } from "../ui/progress";
 import { codeOf, idOf, keysOf, readKey } from "./crypto";
-import { classKey } from "./entry";
+import { classKey } from "../membership/entry";
 import { getValue, put } from "./facts";
 import { Member, newMembership } from "./member";
-import { forgetPaper } from "./paper";
-import { readQuiz } from "./quiz";
-import { readResult } from "./result";
+import { forgetPaper } from "../membership/paper";
+import { readQuiz } from "../membership/quiz";
+import { readResult } from "../membership/result";
 import type { Earlier, Membership } from "../membership/state";
 
 /** The localStorage key of the name of the student who left last, for when the next one joins another class. */

@@ -5,8 +5,8 @@
 // achievements only grow, and the last writer wins only for choices and present states, such as a name or a command.
 // mergeFact has the rule for each key.
 
-import { orderOf, readQuiz } from "./quiz";
-import { maxRecordLength, mergeRecords } from "./record";
+import { orderOf, readQuiz } from "../membership/quiz";
+import { maxRecordLength, mergeRecords } from "../membership/record";
 import type { Fact, Facts } from "../membership/state";
 
 /** The maximum number of keys in one map, and the maximum length of a value. */

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { countedInstead, hasOtherPaper, hasUnsentAnswers, isOpen, isOver, resultOf } from "./paper";
+import { countedInstead, hasOtherPaper, hasUnsentAnswers, isOpen, isOver, resultOf } from "../membership/paper";
 import { noteLesson, noteWork } from "../ui/progress";
 import type { Activities } from "./activities";
 import { identify, joinClass } from "./enrollment";

@@ -1,14 +1,14 @@
 // Keeps the results of each quiz. A student's latest result has the key "exam". It is merged into a record (record.ts)
 // under a key for that quiz, such as ".exam 1800000000000". A quiz is identified by its start time.
 
-import { readQuiz } from "./quiz";
-import { countAnswers, markOf, readResult, type Result } from "./result";
+import { readQuiz } from "../membership/quiz";
+import { countAnswers, markOf, readResult, type Result } from "../membership/result";
 import { merge, getValue, readQuizzes, resultPrefix } from "./facts";
-import { bestFirst, papersOf } from "./record";
+import { bestFirst, papersOf } from "../membership/record";
 import type { ClassState } from "./state";
 import type { Fact, Facts } from "../membership/state";
 
-export { countCorrect, markOf, type Result } from "./result";
+export { countCorrect, markOf, type Result } from "../membership/result";
 
 export const resultKeys = /^\.exam \d{1,16}$/;
 

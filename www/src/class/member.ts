@@ -65,7 +65,7 @@ export const studentKeys =
  *   go      a navigation command: an Activity's id (course.ts), "exam", or "room " and the fragment of an invitation
  *   last    the id of the class's latest Activity, from which it continues after a quiz or a cluster
  *   pause   "on" while the class is paused
- *   tells   the disclosure Plan as JSON (ui/disclosure.ts), or "" to show everything
+ *   tells   the disclosure Plan as JSON (membership/disclosure.ts), or "" to show everything
  *   exam    the current quiz, a Quiz as JSON (quiz.ts)
  *   exams   the start times of all quizzes, separated by spaces: see marks.ts
  *   ask     a Question as JSON, while the poll is open

@@ -4,7 +4,7 @@
 import { getValue, merge } from "./facts";
 import { claimName, nameOf } from "./labels";
 import { isResult, latestQuizOf, quizOfKey } from "./marks";
-import { readQuiz } from "./quiz";
+import { readQuiz } from "../membership/quiz";
 import type { ClassState, People } from "./state";
 import { hasRow, mergeClass } from "./stored-class";
 

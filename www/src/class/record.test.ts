@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { markOf } from "./result";
+import { markOf } from "../membership/result";
 import { merge } from "./facts";
 import { resultsOf } from "./marks";
 import { random, shuffle } from "./simulation/random";

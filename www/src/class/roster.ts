@@ -1,7 +1,7 @@
 // The teacher's roster: each student's facts, who is connected, and the broadcast state. It does not use the DOM, so it
 // is tested without a browser.
 
-import { readQuiz } from "./quiz";
+import { readQuiz } from "../membership/quiz";
 import { maxFacts, merge, put, readFacts, renew, resultPrefix, getValue, select, timeOf } from "./facts";
 import { claimName, nameOf } from "./labels";
 import { studentKeys, type StudentMessage, type TeacherMessage } from "./member";

@@ -3,7 +3,7 @@
 import { ownValue } from "../ui/own";
 import { getValue, merge } from "./facts";
 import { isResult, quizzesOf, withResultArchived } from "./marks";
-import { readQuiz } from "./quiz";
+import { readQuiz } from "../membership/quiz";
 import type { ClassState, People } from "./state";
 
 /** The maximum number of rows on the board. Only the teacher merges or removes a row, so those need no limit. */

@@ -2,11 +2,11 @@
 // follows the teacher's commands.
 
 import { toLink } from "../ui/bytes";
-import { classKey } from "./entry";
+import { classKey } from "../membership/entry";
 import type { Client } from "../client/client";
 import type { EditorElement } from "../coursework/editor-element";
-import { collectPaper, hasBegunQuiz, hasUnsentAnswers } from "./paper";
-import { classQuiz, classTime, timeLeft } from "./quiz";
+import { collectPaper, hasBegunQuiz, hasUnsentAnswers } from "../membership/paper";
+import { classQuiz, classTime, timeLeft } from "../membership/quiz";
 import { pack } from "../learn/link";
 import { linkFields } from "../ui/link";
 import { remembered } from "../platform/web-storage";

@@ -4,8 +4,8 @@
 // compile/ runs the Go compiler in a Worker, run/ runs the compiled program in a sandbox, races/ looks for data races,
 // and workspace/ stores the files. bugs/, exam/, report/ and room/ are separate pages.
 
-import { inClass } from "../class/entry";
-import { newPaper, readQuestions, storePaper } from "../class/paper";
+import { inClass } from "../membership/entry";
+import { newPaper, readQuestions, storePaper } from "../membership/paper";
 import { loadScript, loadText } from "../platform/program";
 import { button, h } from "../ui/dom";
 import { linkFields } from "../ui/link";

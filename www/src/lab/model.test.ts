@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mock, test } from "node:test";
 
 import type { Code } from "../pictures/recording";
-import { servePlan } from "../ui/disclosure";
+import { servePlan } from "../membership/disclosure";
 import type { Precompiled } from "./compile/builds";
 import { activityOf, failureOf } from "./gaps/progress";
 import { Model } from "./model";

@@ -4,7 +4,7 @@
 
 import type { Code } from "../pictures/recording";
 import type { Timeline } from "../pictures/timeline";
-import type { Step } from "../ui/disclosure";
+import type { Step } from "../membership/disclosure";
 
 /** main.Lab */
 export interface Lab {

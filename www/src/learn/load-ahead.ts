@@ -1,6 +1,6 @@
 // Prefetches the lab's compiler (11 MB) during the lessons, for users who are likely to need it.
 
-import { inClass } from "../class/entry";
+import { inClass } from "../membership/entry";
 
 /** After this many lessons a user will probably go on to /lab/. */
 const minLessonsDone = 3;

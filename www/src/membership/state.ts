@@ -27,7 +27,7 @@ export interface Membership {
   /** The timestamp of the last navigation command that this browser followed. */
   followed: number;
   /**
-   * The teacher's disclosure Plan as JSON (ui/disclosure.ts). The plan is stored so that it still applies while the
+   * The teacher's disclosure Plan as JSON (membership/disclosure.ts). The plan is stored so that it still applies while the
    * teacher is offline.
    */
   tells?: string;

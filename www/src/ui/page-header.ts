@@ -8,7 +8,7 @@
 //
 // On a phone only the primary action is visible, and the others are in a menu.
 
-import { loadClassScript } from "../class/entry";
+import { loadClassScript } from "../membership/entry";
 import { button, h, set } from "./dom";
 import { onShortcut } from "./shortcuts";
 import { applyLargeText, toggleLargeText } from "./large-text";

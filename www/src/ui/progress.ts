@@ -110,7 +110,7 @@ export interface Progress extends LabProgress {
   work: string;
   /** A Failure as JSON, or "". */
   failure: string;
-  /** The result of the class's latest quiz: a Result as JSON (class/result.ts), or "". */
+  /** The result of the class's latest quiz: a Result as JSON (membership/result.ts), or "". */
   quizResult: string;
 }
 

@@ -29,7 +29,7 @@ const (
 	Everything Step = "everything"
 )
 
-// steps lists the steps in order, and adds describes what each one reveals. www/src/ui/disclosure.ts has the same
+// steps lists the steps in order, and adds describes what each one reveals. www/src/membership/disclosure.ts has the same
 // texts.
 var (
 	steps = []Step{Result, Seed, Diagram, Rule, Everything}

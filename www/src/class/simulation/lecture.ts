@@ -1,9 +1,9 @@
 // A class whose network is in the hands of a test. The teacher's tabs run Classroom, with its storage and encryption.
 // The students' tabs connect the models as student.ts and exam.ts do.
 
-import { answer, collectPaper, handIn, newPaper, storedPaper, storePaper, type Paper } from "../paper";
-import { liveQuiz } from "../quiz";
-import { countCorrect } from "../result";
+import { answer, collectPaper, handIn, newPaper, storedPaper, storePaper, type Paper } from "../../membership/paper";
+import { liveQuiz } from "../../membership/quiz";
+import { countCorrect } from "../../membership/result";
 import { remembered } from "../../platform/web-storage";
 import { fromBase64, toBase64, toLink } from "../../ui/bytes";
 import { Emitter } from "../../ui/emitter";
@@ -12,7 +12,7 @@ import { Activities } from "../activities";
 import { Classroom } from "../classroom";
 import { Cipher, codeOf, idOf, keysOf, readKey, roomOf, withSender } from "../crypto";
 import { joinClass, memberOf } from "../enrollment";
-import { classKey } from "../entry";
+import { classKey } from "../../membership/entry";
 import { progressValues, type Member } from "../member";
 import { addClass, readClass, storedClass, writeClass } from "../storage";
 import { deliverUnsent } from "../unsent";

@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { countCorrect, readResult, type Result } from "../result";
+import { countCorrect, readResult, type Result } from "../../membership/result";
 import { noteLab, noteLesson, progress } from "../../ui/progress";
 import { studentsOf, type Student } from "../board";
 import { progressCsv } from "../export";

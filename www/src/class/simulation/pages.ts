@@ -15,7 +15,7 @@ import type { Classroom } from "../classroom";
 import { courseOf, isInLab } from "../course";
 import { idOf, keysOf, readKey } from "../crypto";
 import { arrivalIn, identify, joinClass, leaveClass, memberOf } from "../enrollment";
-import { classKey } from "../entry";
+import { classKey } from "../../membership/entry";
 import { getValue } from "../facts";
 import { progressValues, type Member, type TeacherMessage } from "../member";
 import { Roster } from "../roster";

@@ -6,8 +6,8 @@ import assert from "node:assert/strict";
 import { noteLesson, progress } from "../../ui/progress";
 import type { Student } from "../board";
 import { arrivalIn, identify, joinClass, leaveClass } from "../enrollment";
-import { storedPaper } from "../paper";
-import { countCorrect, readResult, type Result } from "../result";
+import { storedPaper } from "../../membership/paper";
+import { countCorrect, readResult, type Result } from "../../membership/result";
 import { Browser } from "./browsers";
 import { sections, StudentTab, type Lecture, type Section } from "./lecture";
 

@@ -1,7 +1,7 @@
 // /lab/exam/ asks questions about paused runs of Raft. They are runs of the student's own Raft if the lab page has
 // generated the questions (lab.ts), and otherwise runs of the reference Raft.
 
-import { membership } from "../../class/entry";
+import { membership } from "../../membership/entry";
 import { button, h, say, set } from "../../ui/dom";
 import { startAt } from "../../ui/heading";
 import { count } from "../../ui/labels";
@@ -26,9 +26,9 @@ import {
   newPaper,
   readQuestions,
   type Paper,
-} from "../../class/paper";
+} from "../../membership/paper";
 import { printable, type Sheet } from "./print";
-import { liveQuiz } from "../../class/quiz";
+import { liveQuiz } from "../../membership/quiz";
 import { choose, chooseForSeat, maxPool, runNumbers, shuffled } from "./questions";
 import { QuizStatus } from "./quiz-status";
 

@@ -3,7 +3,7 @@
 import { h } from "../../ui/dom";
 import { momentOf, type Timeline } from "../../pictures/timeline";
 import { sentences } from "../../pictures/words";
-import type { Question } from "../../class/paper";
+import type { Question } from "../../membership/paper";
 
 export interface Sheet {
   name: string;

@@ -1,7 +1,7 @@
 // Chooses the questions of a paper from a pool.
 
-import type { Question } from "../../class/paper";
-import type { Quiz } from "../../class/quiz";
+import type { Question } from "../../membership/paper";
+import type { Quiz } from "../../membership/quiz";
 
 /** The largest number of questions to choose from. */
 export const maxPool = 500;

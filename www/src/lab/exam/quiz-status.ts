@@ -9,8 +9,8 @@ import {
   isOver,
   timeFor,
   type Paper,
-} from "../../class/paper";
-import { markOf } from "../../class/result";
+} from "../../membership/paper";
+import { markOf } from "../../membership/result";
 
 /** How long the teacher's confirmation may take before the student is warned, in milliseconds. */
 const confirmationTimeout = 1500;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 
-import { servePlan } from "../../ui/disclosure";
+import { servePlan } from "../../membership/disclosure";
 import { Model } from "../model";
 import type { Race, RunRequest } from "../protocol";
 import { debuggersTurn } from "./race-check";

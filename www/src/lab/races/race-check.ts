@@ -2,7 +2,7 @@
 // (raft/lab/harness/race). These runs are extra ones: no verdict depends on them, and they yield to the student's runs
 // and to the debugger's.
 
-import { isOpen } from "../../ui/disclosure";
+import { isOpen } from "../../membership/disclosure";
 import { Emitter } from "../../ui/emitter";
 import type { Builds } from "../compile/builds";
 import type { Files } from "../editor/files";

@@ -2,7 +2,7 @@
 // test-panel.ts puts them on the page.
 
 import { button, h, say } from "../../ui/dom";
-import { isOpen } from "../../ui/disclosure";
+import { isOpen } from "../../membership/disclosure";
 import { hasEntries, logTable } from "../../pictures/log-runs";
 import type { Line } from "../../pictures/recording";
 import { ShardBand } from "../../pictures/shard-band";

@@ -2,7 +2,7 @@
 // run has exercised yet.
 
 import { button, h, say, set } from "../../ui/dom";
-import { isOpen } from "../../ui/disclosure";
+import { isOpen } from "../../membership/disclosure";
 import type { Runs } from "../run/runs";
 import type { BrokenRule } from "../gaps/gap-list";
 import type { Statement } from "../protocol";

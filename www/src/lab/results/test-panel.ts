@@ -2,7 +2,7 @@
 // the whole column and adds the trace and the inspector (debugger.ts).
 
 import { button, drawOnce, h, popover, renew, say, set } from "../../ui/dom";
-import { isOpen } from "../../ui/disclosure";
+import { isOpen } from "../../membership/disclosure";
 import { functionName } from "../../pictures/recording";
 import type { Gap } from "../gaps/gaps";
 import type { Model } from "../model";

@@ -4,7 +4,7 @@ import { button, h, say, set } from "../../ui/dom";
 import { onShortcut } from "../../ui/shortcuts";
 import { count } from "../../ui/labels";
 import { noted } from "../../ui/progress";
-import { isOpen, openWords } from "../../ui/disclosure";
+import { isOpen, openWords } from "../../membership/disclosure";
 import { allPassed, hasWrittenRaft } from "./all-passed";
 import { expected } from "../gaps/expected";
 import { gapCases } from "../gaps/gap-cases";

@@ -2,7 +2,7 @@
 
 import type { Code } from "../../pictures/recording";
 import type { Timeline } from "../../pictures/timeline";
-import { isOpen, openStep } from "../../ui/disclosure";
+import { isOpen, openStep } from "../../membership/disclosure";
 import type {
   Answers,
   Blame,

@@ -4,7 +4,7 @@ import { button, download, h, set } from "../../ui/dom";
 import { rememberedInTab, rememberInTab } from "../../platform/web-storage";
 import { copyWhenReady } from "../../ui/clipboard";
 import { at } from "../../ui/site";
-import { servePlan, type Plan } from "../../ui/disclosure";
+import { servePlan, type Plan } from "../../membership/disclosure";
 import { Emitter } from "../../ui/emitter";
 import { freshStart, noteCodeSetAside } from "../../ui/progress";
 import { packagesImportedBy, serviceIn } from "../compile/packages";

@@ -4,7 +4,7 @@
 import { h } from "../ui/dom";
 import { linkFields } from "../ui/link";
 import { remembered, rememberedAs } from "../platform/web-storage";
-import type { Membership } from "../membership/state";
+import type { Membership } from "./state";
 
 /** The localStorage key of the current class code. Each Membership is stored under `${classKey}.${code}`. */
 export const classKey = "tabraft.class";

@@ -1,7 +1,7 @@
 // The teacher's policy for how much the lab reveals about a test run. The test runner enforces it
 // (raft/lab/harness/disclosure), so withheld details never reach the page, which only explains the policy.
 
-import { membership } from "../class/entry";
+import { membership } from "./entry";
 
 /** The disclosure levels. Each includes the previous ones. */
 export const steps = ["result", "seed", "diagram", "rule", "everything"] as const;

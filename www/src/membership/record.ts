@@ -5,7 +5,7 @@
 // too.
 
 import { countAnswers, countCorrect, readResult, type Result } from "./result";
-import type { Fact } from "../membership/state";
+import type { Fact } from "./state";
 
 /** A paper as it was at one time. */
 type Version = Result & { at: number };
