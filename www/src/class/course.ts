@@ -1,9 +1,9 @@
 // The course is the list of activities to which a teacher can send the class: the lessons, the gaps, and the parts of
 // the lab.
 
-import { findGaps } from "../lab/gaps/gap-list";
-import { guidedServices } from "../lab/gaps/services";
-import type { Lab, Test } from "../lab/protocol";
+import { findGaps } from "../coursework/gap-list";
+import { guidedServices } from "../coursework/services";
+import type { Lab, Test } from "../coursework/protocol";
 import { lessonOfGap } from "../ui/progress";
 
 export interface Activity {

@@ -2,7 +2,7 @@
 // never names.
 
 import { button, h, say, set } from "../ui/dom";
-import { analyze } from "../lab/results/evidence";
+import { analyze } from "../coursework/evidence";
 import { Trace } from "../pictures/trace";
 import type { Timeline } from "../pictures/timeline";
 import { qrCode } from "../ui/qr";

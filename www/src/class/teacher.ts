@@ -19,7 +19,7 @@
 
 import { button, h, say, set } from "../ui/dom";
 import { PageHeader } from "../ui/page-header";
-import type { Lab } from "../lab/protocol";
+import type { Lab } from "../coursework/protocol";
 import { openStage } from "../learn/stage";
 import { classPage } from "../membership/teacher-room";
 import { at, signalAddress, leaveFrames } from "../ui/site";

@@ -2,7 +2,7 @@
 
 import type { Code } from "../pictures/recording";
 import type { Timeline } from "../pictures/timeline";
-import type { Declaration, Failure, Finding, NotYet, TestResult } from "../lab/protocol";
+import type { Declaration, Failure, Finding, NotYet, TestResult } from "./protocol";
 
 /** The end of a program's output, and the number of earlier lines that were dropped. */
 export interface ProgramOutput {

@@ -2,7 +2,7 @@
 
 import type { RuleState } from "./results/figure";
 import type { Outcome } from "../coursework/outcome";
-import type { Problem, SourceFile } from "./editor/source";
+import type { Problem, SourceFile } from "../coursework/source";
 
 export interface LabApi {
   files(): SourceFile[];

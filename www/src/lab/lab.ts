@@ -22,7 +22,7 @@ import { type Workspace, showsFolder } from "./workspace/workspace";
 import type { Figure2Checklist } from "./results/figure";
 import { openRoom, sendProgram } from "./room/handover";
 import { recordProgress } from "./gaps/progress";
-import { sharded } from "./gaps/services";
+import { sharded } from "../coursework/services";
 import type { LabApi } from "./lab-api";
 import { Model } from "./model";
 import { cores, drawPage } from "./page";
@@ -30,7 +30,7 @@ import { Reader } from "./workspace/reader";
 import { Sandbox } from "./run/sandbox";
 import { joinPrograms } from "./compile/whole-program";
 import { readGaps, writeArchive } from "./workspace/work";
-import type { Lab } from "./protocol";
+import type { Lab } from "../coursework/protocol";
 
 /** An exam about the student's own Raft needs at least this many questions, generated within the timeout. */
 const minOwnQuestions = 6;

@@ -6,11 +6,11 @@ import { servePlan } from "../membership/disclosure";
 import type { Precompiled } from "./compile/builds";
 import { activityOf, failureOf } from "./gaps/progress";
 import { Model } from "./model";
-import type { Problem, SourceFile } from "./editor/source";
+import type { Problem, SourceFile } from "../coursework/source";
 import { hasPassedPart } from "./results/next-step";
 import { passVerdict, resultsOf } from "./results/verdict";
 import { writeArchive } from "./workspace/work";
-import type { Finding, Help, RunRequest } from "./protocol";
+import type { Finding, Help, RunRequest } from "../coursework/protocol";
 
 const gap = (number: number, title: string, text: string) =>
   `func gap${number}() {\n\t// GAP ${number}: ${title} ----------\n\t${text}\n}\n`;

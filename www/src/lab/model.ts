@@ -10,7 +10,7 @@ import { RaceCheck } from "./races/race-check";
 import { DebugMode } from "./results/debug-mode";
 import { Runs } from "./run/runs";
 import type { Sandbox } from "./run/sandbox";
-import type { Lab } from "./protocol";
+import type { Lab } from "../coursework/protocol";
 
 /** The model's dependencies, which tests replace. */
 export interface Dependencies {

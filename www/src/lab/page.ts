@@ -18,14 +18,14 @@ import { Workspace } from "./workspace/workspace";
 import { Figure2Checklist } from "./results/figure";
 import { gapPath } from "./gaps/gap-path";
 import type { Model } from "./model";
-import { guidedServices, nextService } from "./gaps/services";
+import { guidedServices, nextService } from "../coursework/services";
 import type { Reader } from "./workspace/reader";
 import { editorMarks } from "./results/editor-marks";
 import { chainPane, linePane } from "./results/line-panes";
 import { TestPanel } from "./results/test-panel";
 
 export { cores } from "./results/test-runner";
-import type { Lab } from "./protocol";
+import type { Lab } from "../coursework/protocol";
 
 customElements.define("tabraft-header", PageHeader);
 customElements.define("safari-note", SafariNote);

@@ -15,7 +15,7 @@ import { storeForOffline } from "../../ui/offline";
 import { applyTheme } from "../../ui/theme";
 import { addPracticeTabs } from "../practice";
 import { splitSentence } from "../results/verdict";
-import type { Finding } from "../protocol";
+import type { Finding } from "../../coursework/protocol";
 
 /** The JSON of mutants.Puzzle. The last event of the timeline is the violation. */
 interface Puzzle {

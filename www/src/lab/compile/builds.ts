@@ -7,8 +7,8 @@ import type { Files } from "../editor/files";
 import { type FindUnsent, notRecorded, Program } from "../run/program";
 import type { Outcome } from "../../coursework/outcome";
 import type { Sandbox } from "../run/sandbox";
-import type { Problem, SourceFile } from "../editor/source";
-import type { Change } from "../protocol";
+import type { Problem, SourceFile } from "../../coursework/source";
+import type { Change } from "../../coursework/protocol";
 
 /** The methods of Compiler that Builds uses. */
 export interface CompilerApi {

@@ -3,8 +3,8 @@
 import { Requests } from "../../platform/requests";
 import { loadScript } from "../../platform/program";
 import { joinImports, packagesByName } from "../editor/imports";
-import type { Problem, SourceFile } from "../editor/source";
-import type { ErrorHint, Lab } from "../protocol";
+import type { Problem, SourceFile } from "../../coursework/source";
+import type { ErrorHint, Lab } from "../../coursework/protocol";
 
 /** A file to load, with its size in bytes before compression. */
 export interface SizedAsset {

@@ -12,10 +12,10 @@ import {
   serviceIn,
   student,
 } from "./packages";
-import { packageName, type Problem, type SourceFile } from "../editor/source";
+import { packageName, type Problem, type SourceFile } from "../../coursework/source";
 import { Tool } from "./tool";
 import { loadProgram } from "../../platform/program";
-import type { Lab } from "../protocol";
+import type { Lab } from "../../coursework/protocol";
 
 const folder = "/work";
 /** The folder of the student's compiled packages. `built` maps each archive to the sources that it was built from. */

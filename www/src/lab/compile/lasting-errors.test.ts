@@ -3,7 +3,7 @@ import { test, type TestContext } from "node:test";
 
 import { Emitter } from "../../ui/emitter";
 import { Files } from "../editor/files";
-import type { Problem } from "../editor/source";
+import type { Problem } from "../../coursework/source";
 import { LastingErrors } from "./lasting-errors";
 
 function setUp(t: TestContext) {

@@ -3,7 +3,7 @@
 
 import { Emitter } from "../../ui/emitter";
 import type { Files } from "../editor/files";
-import type { Problem } from "../editor/source";
+import type { Problem } from "../../coursework/source";
 import type { Builds } from "./builds";
 
 /** An error lasts after this many milliseconds. */

@@ -1,7 +1,7 @@
 // Groups the student's files into packages: the Raft, a service built on it, and the packages that those import.
 
 import { ownValue } from "../../ui/own";
-import { packageName, type SourceFile } from "../editor/source";
+import { packageName, type SourceFile } from "../../coursework/source";
 
 /** The import path of the student's Raft. The package of kvraft/server.go is myraft/kvraft. */
 export const student = "myraft";

@@ -6,7 +6,7 @@ import { showDialog } from "../../ui/dialogs";
 import type { Backup } from "../workspace/work-store";
 import type { Files } from "./files";
 import { findRenames } from "./renames";
-import type { SourceFile } from "./source";
+import type { SourceFile } from "../../coursework/source";
 import { theme } from "./theme";
 
 const tint = (color: string, percent: number) => `color-mix(in srgb, var(${color}) ${percent}%, transparent)`;

@@ -13,7 +13,7 @@ import { indentation } from "./indentation";
 import { type Commands, keys } from "./keys";
 import type { Language } from "./language";
 import { SearchPanel } from "./search";
-import type { Problem } from "./source";
+import type { Problem } from "../../coursework/source";
 import { listReferences, renameSymbol } from "./symbols";
 import { theme } from "./theme";
 import { hover, showHover, signatureHelp } from "./tooltips";

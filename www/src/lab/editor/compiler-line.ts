@@ -7,7 +7,7 @@ import { applyCorrection, withCorrection } from "./corrections";
 import { withImport } from "./imports";
 import { showKeys, withMacKeys } from "./keys";
 import type { Model } from "../model";
-import type { Problem } from "./source";
+import type { Problem } from "../../coursework/source";
 
 /** The maximum number of errors listed. */
 const maxProblems = 10;

@@ -1,7 +1,7 @@
 // Adds "Did you mean …?" to the compile errors about names that do not exist.
 
 import type { Language } from "./language";
-import type { Problem } from "./source";
+import type { Problem } from "../../coursework/source";
 
 /** Matches a compile error about an unknown name, and captures the name. */
 const unknownName = /^undefined: (?:\S+\.)?([^\s.]+)|\.([^\s.]+) undefined \(|^unknown field (\S+) in struct/;

@@ -2,7 +2,7 @@
 
 import { Emitter } from "../../ui/emitter";
 import { serviceIn } from "../compile/packages";
-import type { SourceFile } from "./source";
+import type { SourceFile } from "../../coursework/source";
 import { writeArchive } from "../workspace/work";
 
 /** A file with its editor state: the cursor and the undo history. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { joinImports, packagesByName, withImport } from "./imports";
-import type { Problem } from "./source";
+import type { Problem } from "../../coursework/source";
 
 const packages = packagesByName([
   "crypto/rand",

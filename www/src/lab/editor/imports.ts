@@ -1,6 +1,6 @@
 // Reports a missing import once, instead of once for each use, and adds imports to a file.
 
-import type { Problem, SourceFile } from "./source";
+import type { Problem, SourceFile } from "../../coursework/source";
 
 /** The lab's packages that student code may import. */
 const labPackagePattern = /^tabraft\/raft\/lab\/(labrpc|labgob|raftapi|tester|service\/rpc|service\/kvtest)$/;

@@ -3,7 +3,7 @@
 
 import { Requests } from "../../platform/requests";
 import { Emitter } from "../../ui/emitter";
-import type { Declaration, Field } from "../protocol";
+import type { Declaration, Field } from "../../coursework/protocol";
 import type { Rewritten } from "../races/race-check";
 import type { Files, Position } from "./files";
 

@@ -1,6 +1,6 @@
 // Finds the files that were renamed between two versions, as Git does: by their content.
 
-import type { SourceFile } from "./source";
+import type { SourceFile } from "../../coursework/source";
 
 /** Maps the name of each new file to a deleted one with which it shares most of its lines. */
 export function findRenames(earlier: readonly SourceFile[], current: readonly SourceFile[]): Map<string, string> {

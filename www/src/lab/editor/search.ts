@@ -3,7 +3,7 @@
 import { button, h, onKey, say } from "../../ui/dom";
 import { count } from "../../ui/labels";
 import type { Files, Position } from "./files";
-import type { SourceFile } from "./source";
+import type { SourceFile } from "../../coursework/source";
 
 /** The maximum number of matches listed. */
 const maxMatches = 200;

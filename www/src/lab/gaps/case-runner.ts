@@ -2,10 +2,10 @@
 // reference Raft, whose variables they set, and those of any gap with the given functions as they were.
 
 import type { Builds } from "../compile/builds";
-import type { SourceFile } from "../editor/source";
-import type { Help } from "../protocol";
+import type { SourceFile } from "../../coursework/source";
+import type { Help } from "../../coursework/protocol";
 import type { GapAnswers, GapCode, Program } from "../run/program";
-import type { Gap, GapList } from "./gap-list";
+import type { Gap, GapList } from "../../coursework/gap-list";
 import { withGivenFunctions } from "./given-functions";
 import { areRight } from "./verdicts";
 

@@ -7,7 +7,7 @@ import { lessonOfGap, lessons } from "../../ui/progress";
 import { at } from "../../ui/site";
 import type { Workspace } from "../workspace/workspace";
 import { showIntroduction } from "./introduction";
-import { guidedServices } from "./services";
+import { guidedServices } from "../../coursework/services";
 
 export function gapPath(workspace: Workspace): HTMLElement {
   const { gaps, files, runs } = workspace.model;

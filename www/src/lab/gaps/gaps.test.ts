@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 
-import { findGaps, GapList } from "./gap-list";
+import { findGaps, GapList } from "../../coursework/gap-list";
 import { withGivenFunctions } from "./given-functions";
 import { Ticks } from "./ticks";
 

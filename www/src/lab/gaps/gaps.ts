@@ -5,19 +5,19 @@
 import { Emitter } from "../../ui/emitter";
 import type { Builds } from "../compile/builds";
 import type { Files } from "../editor/files";
-import type { SourceFile } from "../editor/source";
+import type { SourceFile } from "../../coursework/source";
 import type { Code } from "../../pictures/recording";
 import type { Program } from "../run/program";
 import type { Runs } from "../run/runs";
-import type { BrokenRule } from "./gap-list";
+import type { BrokenRule } from "../../coursework/gap-list";
 import type { TestRuns } from "../run/test-runs";
 import { CaseRunner } from "./case-runner";
-import { findGaps, type Gap, GapList } from "./gap-list";
+import { findGaps, type Gap, GapList } from "../../coursework/gap-list";
 import { type KeptTicks, Ticks } from "./ticks";
 import { type Case, Verdicts } from "./verdicts";
 
-export type { Gap } from "./gap-list";
-import type { Help, Lab } from "../protocol";
+export type { Gap } from "../../coursework/gap-list";
+import type { Help, Lab } from "../../coursework/protocol";
 
 /** A gap with the student's progress on it. `rule` is the gap's task in one sentence. */
 export interface Step extends Gap {

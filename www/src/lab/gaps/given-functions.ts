@@ -1,6 +1,6 @@
 // Undoes a student's changes to the functions that the lab has given, to tell a bug in them from one in a gap.
 
-import type { SourceFile } from "../editor/source";
+import type { SourceFile } from "../../coursework/source";
 
 /** Matches a function of one line, or a longer one up to its end or to its first gap. */
 const givenPart = /^func .*\}$|^func [^]*?(^\}|\/\/ GAP \d+)/gm;

@@ -2,7 +2,7 @@
 
 import { button, dialog, h, showOnce, svg } from "../../ui/dom";
 import { at } from "../../ui/site";
-import { sharded } from "./services";
+import { sharded } from "../../coursework/services";
 
 type Attributes = Record<string, string | number>;
 

@@ -6,7 +6,7 @@ import { sentences } from "../results/verdict";
 import type { Runs } from "../run/runs";
 import type { TestRuns } from "../run/test-runs";
 import type { Gap, Gaps } from "./gaps";
-import { sharded } from "./services";
+import { sharded } from "../../coursework/services";
 
 const doesNotCompile = "The code does not compile";
 

@@ -1,7 +1,7 @@
 // The solved gaps. A tick belongs to the code that has passed the gap's cases, so an edit removes it until the next
 // check, and undoing the edit brings it back.
 
-import type { Gap } from "./gap-list";
+import type { Gap } from "../../coursework/gap-list";
 
 /** The code that has passed, by gap number. */
 export interface KeptTicks {

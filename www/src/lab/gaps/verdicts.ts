@@ -5,9 +5,9 @@
 // student has begun it.
 
 import type { Code } from "../../pictures/recording";
-import type { Answers, Help, Row } from "../protocol";
+import type { Answers, Help, Row } from "../../coursework/protocol";
 import type { Crash, GapAnswers } from "../run/program";
-import type { Gap, GapList } from "./gap-list";
+import type { Gap, GapList } from "../../coursework/gap-list";
 import { Ticks } from "./ticks";
 
 /**

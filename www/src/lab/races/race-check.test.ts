@@ -3,7 +3,7 @@ import { test, type TestContext } from "node:test";
 
 import { servePlan } from "../../membership/disclosure";
 import { Model } from "../model";
-import type { Race, RunRequest } from "../protocol";
+import type { Race, RunRequest } from "../../coursework/protocol";
 import { debuggersTurn } from "./race-check";
 
 const plain = "package raft\n";

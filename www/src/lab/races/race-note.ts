@@ -4,7 +4,7 @@ import { button, h, renew, set } from "../../ui/dom";
 import { formatList } from "../../ui/labels";
 import type { Files } from "../editor/files";
 import type { Model } from "../model";
-import type { Place, Race } from "../protocol";
+import type { Place, Race } from "../../coursework/protocol";
 import type { RaceSummary } from "./race-check";
 
 /** The debugger opens by itself if a part passes with a finding, and needs the space. */

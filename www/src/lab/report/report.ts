@@ -5,9 +5,9 @@ import { h } from "../../ui/dom";
 import type { Timeline } from "../../pictures/timeline";
 import { Trace } from "../../pictures/trace";
 import { count } from "../../ui/labels";
-import { analyze } from "../results/evidence";
+import { analyze } from "../../coursework/evidence";
 import { sentences } from "../results/verdict";
-import type { Finding } from "../protocol";
+import type { Finding } from "../../coursework/protocol";
 
 /** The JSON of grade.Report in raft/lab/tool/grade. */
 interface Report {

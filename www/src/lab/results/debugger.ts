@@ -16,7 +16,7 @@ import type { Model } from "../model";
 import { delays, type Investigation } from "../run/investigation";
 import { hasProblem, type Outcome } from "../../coursework/outcome";
 import { keyButton, withArrowKeys } from "./controls";
-import { analyze, appliedIndex, compare, type Analysis } from "./evidence";
+import { analyze, appliedIndex, compare, type Analysis } from "../../coursework/evidence";
 import { VariablesPane } from "./variables-pane";
 import type { Position, Stepper } from "./stepper";
 import { histories, type Histories, type LastWrite } from "./writes";

@@ -5,7 +5,7 @@ import { laneName } from "../../pictures/steps";
 import type { Timeline, TimelineEvent } from "../../pictures/timeline";
 import { lanesOf, rowsOf, unfold, type Track } from "../../pictures/trace-rows";
 import type { Outcome } from "../../coursework/outcome";
-import { analyze, changedMessage, compare } from "./evidence";
+import { analyze, changedMessage, compare } from "../../coursework/evidence";
 import { failureVerdict, resultsOf, splitSentence, whatIfVerdict } from "./verdict";
 
 /** Returns the events of an RPC that arrives after `delay` milliseconds and succeeds. */

@@ -4,8 +4,8 @@
 import { button, h, say, set } from "../../ui/dom";
 import { isOpen } from "../../membership/disclosure";
 import type { Runs } from "../run/runs";
-import type { BrokenRule } from "../gaps/gap-list";
-import type { Statement } from "../protocol";
+import type { BrokenRule } from "../../coursework/gap-list";
+import type { Statement } from "../../coursework/protocol";
 
 /**
  * The state of one statement of Figure 2. It is "kept" once passing runs have covered every situation in which the

@@ -4,7 +4,7 @@ import { drawOnce, h, say } from "../../ui/dom";
 import { seconds } from "../../pictures/timeline";
 import { hasProblem, type Outcome } from "../../coursework/outcome";
 import { sentences } from "./verdict";
-import type { Finding } from "../protocol";
+import type { Finding } from "../../coursework/protocol";
 
 export class RunDetails {
   #line = h("pre", { class: "line" });

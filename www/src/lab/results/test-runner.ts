@@ -10,7 +10,7 @@ import { expected } from "../gaps/expected";
 import { gapCases } from "../gaps/gap-cases";
 import type { Step } from "../gaps/gaps";
 import type { Model } from "../model";
-import { type GuidedService, nextService } from "../gaps/services";
+import { type GuidedService, nextService } from "../../coursework/services";
 import { raceNote } from "../races/race-note";
 import { runLimit, silenceLimit } from "../run/program";
 import { hasPassedPart, nextGap } from "./next-step";

@@ -4,7 +4,7 @@ import { describeMessage } from "../../pictures/step-text";
 import type { MessageSent } from "../../pictures/timeline";
 import { hasProblem, type Outcome } from "../../coursework/outcome";
 import type { TestRuns } from "../run/test-runs";
-import type { Change, NotYet } from "../protocol";
+import type { Change, NotYet } from "../../coursework/protocol";
 
 /** A headline, and the explanation below it. */
 export type Verdict = [headline: string, explanation: string];

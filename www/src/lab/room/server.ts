@@ -8,7 +8,7 @@ import { Program } from "../run/program";
 import { Sandbox } from "../run/sandbox";
 import type { ToProgram } from "./api";
 import { crashedByUser } from "./labels";
-import type { Seat } from "../protocol";
+import type { Seat } from "../../coursework/protocol";
 
 /** The size limit of an unpacked program, in bytes. */
 const maxProgram = 64 << 20;

@@ -7,7 +7,7 @@ import type { Builds } from "../compile/builds";
 import { notRecorded, type Program, type Variant } from "./program";
 import { hasProblem, isClean, type Outcome } from "../../coursework/outcome";
 import type { TestRuns } from "./test-runs";
-import type { Change } from "../protocol";
+import type { Change } from "../../coursework/protocol";
 
 /** The delays that a "what if" run offers, in nanoseconds. The first exceeds a typical election timeout. */
 export const delays = [400e6, 2e9, 8e9] as const;

@@ -17,7 +17,7 @@ import type {
   Seat,
   ShortRun,
   TestResult,
-} from "../protocol";
+} from "../../coursework/protocol";
 import { hasProblem, type Outcome, type ProgramOutput } from "../../coursework/outcome";
 import type { Sandbox } from "./sandbox";
 

@@ -9,8 +9,8 @@ import type { Program } from "./program";
 import { hasProblem, isClean, type Outcome } from "../../coursework/outcome";
 import { Queue } from "./queue";
 import { type StoredResult, TestRuns } from "./test-runs";
-import type { Lab } from "../protocol";
-import type { BrokenRule } from "../gaps/gap-list";
+import type { Lab } from "../../coursework/protocol";
+import type { BrokenRule } from "../../coursework/gap-list";
 
 /**
  * Random seeds are small enough to read aloud, and come from two ranges. Seeds up to seedRange keep Go's own goroutine

@@ -4,7 +4,7 @@ import { Emitter } from "../../ui/emitter";
 import type { Files } from "../editor/files";
 import type { Program } from "./program";
 import { hasProblem, isClean, type Outcome } from "../../coursework/outcome";
-import type { Test } from "../protocol";
+import type { Test } from "../../coursework/protocol";
 
 /** A test's stored results, without timelines, reports and output. */
 export interface StoredResult {

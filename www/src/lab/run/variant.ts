@@ -3,7 +3,7 @@
 // milliseconds or "never" for a lost message.
 
 import type { Variant } from "./program";
-import type { Change } from "../protocol";
+import type { Change } from "../../coursework/protocol";
 
 export function writeVariant({ test, seed, changes }: Variant): string {
   const parts = changes.map(

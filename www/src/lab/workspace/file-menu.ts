@@ -2,8 +2,8 @@
 
 import { button, h } from "../../ui/dom";
 import { askForName, showDialog } from "../../ui/dialogs";
-import { folderOf, packageName } from "../editor/source";
-import { partOf } from "../gaps/services";
+import { folderOf, packageName } from "../../coursework/source";
+import { partOf } from "../../coursework/services";
 import { menu, type MenuGroup } from "../menu";
 import { fileNameFor } from "./file-names";
 import type { Importer } from "./importer";

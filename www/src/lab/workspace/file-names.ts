@@ -1,6 +1,6 @@
 // The names that students may give to their files.
 
-import { folderOf, packageName, type SourceFile } from "../editor/source";
+import { folderOf, packageName, type SourceFile } from "../../coursework/source";
 
 /** Returns the full name for what the student has typed, or throws the reason why it cannot be used. */
 export function fileNameFor(typed: string, folder: string, others: readonly SourceFile[]): string {

@@ -3,7 +3,7 @@
 import { button, h } from "../../ui/dom";
 import { count, formatList } from "../../ui/labels";
 import { serviceIn } from "../compile/packages";
-import type { SourceFile } from "../editor/source";
+import type { SourceFile } from "../../coursework/source";
 import { foldersIn, sourcesIn, type NamedFile } from "./dropped";
 import { inFolderOfPackage } from "./file-names";
 import { maxFileSize, type InputFile } from "./reader";

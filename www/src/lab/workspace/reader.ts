@@ -2,7 +2,7 @@
 // with `tabraft lab run`.
 
 import { loadProgram, loadScript } from "../../platform/program";
-import type { SourceFile } from "../editor/source";
+import type { SourceFile } from "../../coursework/source";
 
 export interface InputFile {
   name: string;

@@ -2,7 +2,7 @@
 // stored code as a version. That works alike for a tab that was closed, one that stayed open, and several tabs.
 
 import type { StoredResult } from "../run/test-runs";
-import type { Lab } from "../protocol";
+import type { Lab } from "../../coursework/protocol";
 import { writeArchive } from "./work";
 import type { Version } from "./work-store";
 import type { Stored } from "./stored-work";

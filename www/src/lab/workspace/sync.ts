@@ -5,7 +5,7 @@
 // tab's work is kept as a version. Work that was stored after the site's data was cleared does not descend from the
 // base, so then every difference counts as a change on both sides.
 
-import type { SourceFile } from "../editor/source";
+import type { SourceFile } from "../../coursework/source";
 import { writeArchive } from "./work";
 import type { Known, SharedStore, Version } from "./work-store";
 import type { Stored, Work } from "./stored-work";

@@ -1,6 +1,6 @@
 // Distinguishes a complete Raft in one file from a single file of the student's current Raft.
 
-import type { SourceFile } from "../editor/source";
+import type { SourceFile } from "../../coursework/source";
 
 /** Returns the top-level names that files declare, each as "Type.name" or ".name". */
 function declaredNames(files: readonly SourceFile[]): Set<string> {

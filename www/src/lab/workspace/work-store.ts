@@ -11,7 +11,7 @@
 import { Database } from "../../platform/indexed-db";
 import { migrateStored, migrateWork, type AnyStored } from "./migrate";
 import { hadWork, readSpareCopy, writeSpareCopy } from "./spare-copy";
-import type { SourceFile } from "../editor/source";
+import type { SourceFile } from "../../coursework/source";
 import type { Stored, Work } from "./stored-work";
 
 /** An earlier state of the work, as text. */

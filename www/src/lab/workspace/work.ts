@@ -1,7 +1,7 @@
 // Encodes the student's files as text, for a saved file or a link. raft/lab/tool/submission decodes both.
 
 import { deflate, toLink } from "../../ui/bytes";
-import type { SourceFile } from "../editor/source";
+import type { SourceFile } from "../../coursework/source";
 
 // A line of code can look like a txtar file marker. These notes at the top of an archive say that such lines are
 // escaped, and which files lack a final newline. The decoder matches their exact text.

@@ -17,16 +17,16 @@ import { type LinkedCode, unedited, withLink } from "./linked-code";
 import { lossNotice } from "./loss-notice";
 import { displacedService } from "./migrate";
 import type { Model } from "../model";
-import { folderOfGap, guidedServices, partOf } from "../gaps/services";
+import { folderOfGap, guidedServices, partOf } from "../../coursework/services";
 import type { Reader } from "./reader";
-import { folderOf, type SourceFile } from "../editor/source";
+import { folderOf, type SourceFile } from "../../coursework/source";
 import { pack, withGapsNote, writeArchive } from "./work";
 import { endedSitting } from "./sittings";
 import { Sync } from "./sync";
 import { fileOfMake } from "./whole-raft";
 import { type Backup, fromLink, stash, stashed, type Version, WorkStore } from "./work-store";
 import type { Stored, Work } from "./stored-work";
-import type { Lab } from "../protocol";
+import type { Lab } from "../../coursework/protocol";
 
 /** Changes are stored after this many milliseconds. */
 const saveAfter = 500;

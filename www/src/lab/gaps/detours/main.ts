@@ -16,9 +16,9 @@ import { mock } from "node:test";
 import { setImmediate } from "node:timers/promises";
 
 import { progress, serviceGaps } from "../../../ui/progress";
-import type { SourceFile } from "../../editor/source";
+import type { SourceFile } from "../../../coursework/source";
 import { Model } from "../../model";
-import type { Lab } from "../../protocol";
+import type { Lab } from "../../../coursework/protocol";
 import { nextGap } from "../../results/next-step";
 import { recordProgress } from "../progress";
 import { answerAbove, answerBelow, type Edit, edits, type Solution } from "./edits";

@@ -1,12 +1,12 @@
 // Chooses which steps of a run the debugger shows, and which it folds away.
 
-import { messageFields } from "../../pictures/step-text";
-import { stepsOf } from "../../pictures/step-grouping";
-import { isClient, stepAt, type Lane, type Message, type Step } from "../../pictures/steps";
-import type { Timeline, TimelineEvent } from "../../pictures/timeline";
-import { plainTrack, sameStep, type Tag, type Track } from "../../pictures/trace-rows";
-import { hasProblem, type Outcome } from "../../coursework/outcome";
-import type { Change } from "../protocol";
+import { messageFields } from "../pictures/step-text";
+import { stepsOf } from "../pictures/step-grouping";
+import { isClient, stepAt, type Lane, type Message, type Step } from "../pictures/steps";
+import type { Timeline, TimelineEvent } from "../pictures/timeline";
+import { plainTrack, sameStep, type Tag, type Track } from "../pictures/trace-rows";
+import { hasProblem, type Outcome } from "./outcome";
+import type { Change } from "./protocol";
 
 /** The debugger adds context steps to a failure only while the evidence takes fewer rows than this. */
 const targetRows = 9;

@@ -1,7 +1,7 @@
 // The parts of the lab that build on the student's Raft: a database, and then shards.
 
 import { findGaps } from "./gap-list";
-import type { Lab } from "../protocol";
+import type { Lab } from "./protocol";
 
 /** The folder of the sharded service. */
 export const sharded = "shardkv1";

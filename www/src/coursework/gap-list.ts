@@ -9,8 +9,8 @@
 // Students delete and copy those comments, and write their answers above them. So the starter files say which gaps
 // there are, and a gap without its comment is its whole function.
 
-import type { Code } from "../../pictures/recording";
-import { folderOf, type SourceFile } from "../editor/source";
+import type { Code } from "../pictures/recording";
+import { folderOf, type SourceFile } from "./source";
 
 const comment = /\/\/ GAP (\d+): (.+?)(?: ---|\. Then run (\w+)\.)/;
 /** Matches the first line of a function, with the type of its receiver and its name. */
