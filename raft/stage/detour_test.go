@@ -150,7 +150,7 @@ func (l *learner) follow(pause time.Duration) bool {
 	return true
 }
 
-// moves returns the commands that the menus of the servers and of the messages offer (www/src/learn/actions.ts).
+// moves returns the commands that the menus of the servers and of the messages offer (www/src/simulator/actions.ts).
 func (l *learner) moves() (moves []string) {
 	for _, h := range l.story.hosts {
 		templates := []string{"crash %d", "cut %d", "tick %d", "propose %d x=9", "read %d"}
@@ -303,7 +303,7 @@ func (l *learner) checkCutOffLabels() {
 
 // The tests above try every command that the page's menus have.
 func TestMovesAreThoseOfTheMenus(t *testing.T) {
-	source, err := os.ReadFile("../../www/src/learn/actions.ts")
+	source, err := os.ReadFile("../../www/src/simulator/actions.ts")
 	must.Succeed(t, err)
 	l := newLearner(t, 2)
 	l.act("crash 2, cut 3, propose 1 x=1")

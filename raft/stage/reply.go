@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// reply.go: the request and JSON reply protocol between a Story and www/src/learn/stage.ts.
+// reply.go: the request and JSON reply protocol between a Story and www/src/simulator/stage.ts.
 
 // Call executes a request from the page at scenario time ms, in milliseconds, and returns the new events and the state
 // as JSON. For the verbs branch and lesson, ms is the branch's index or the lesson's id instead.

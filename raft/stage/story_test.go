@@ -88,7 +88,7 @@ func TestScenariosOpen(t *testing.T) {
 	}
 }
 
-// Every scenario fits in a link. www/src/learn/link.ts compresses it in the same way.
+// Every scenario fits in a link. www/src/simulator/link.ts compresses it in the same way.
 func TestScenariosFitInLinks(t *testing.T) {
 	var lengths []int
 	for _, name := range scenarioNames(t) {

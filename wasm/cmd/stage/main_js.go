@@ -1,5 +1,5 @@
 // Command stage is the Worker program of the lessons page. It exposes package raft/stage to
-// www/src/learn/stage.worker.ts.
+// www/src/simulator/stage.worker.ts.
 package main
 
 import (

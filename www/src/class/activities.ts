@@ -4,7 +4,7 @@
 import { inDisplayOrder } from "../ui/choices";
 import { Emitter } from "../ui/emitter";
 import { hasEnded, isLive, orderOf, quizAftermath, readQuiz, timeLeft, type Quiz } from "../membership/quiz";
-import type { Stage } from "../learn/stage";
+import type { Stage } from "../simulator/stage";
 import type { Timeline } from "../pictures/timeline";
 import { readPlan, type Plan } from "../membership/disclosure";
 import {

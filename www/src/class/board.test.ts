@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import type { Lesson } from "../learn/stage";
+import type { Lesson } from "../simulator/stage";
 import { Activities } from "./activities";
 import { preloadText, studentsOf } from "./board";
 import type { Classroom } from "./classroom";

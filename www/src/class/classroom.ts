@@ -1,7 +1,7 @@
 // The teacher's model of a class: it connects the roster to the signaling server and to the browser's storage.
 
 import { Emitter } from "../ui/emitter";
-import { unpack } from "../learn/link";
+import { unpack } from "../simulator/link";
 import type { Timeline } from "../pictures/timeline";
 import { signalAddress } from "../ui/site";
 import { nameOnBoard, studentsOf, type RefusedPage, type Student } from "./board";

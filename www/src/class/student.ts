@@ -7,7 +7,7 @@ import type { Client } from "../client/client";
 import type { EditorElement } from "../coursework/editor-element";
 import { collectPaper, hasBegunQuiz, hasUnsentAnswers } from "../membership/paper";
 import { classQuiz, classTime, timeLeft } from "../membership/quiz";
-import { pack } from "../learn/link";
+import { pack } from "../simulator/link";
 import { linkFields } from "../ui/link";
 import { remembered } from "../platform/web-storage";
 import { freshStart, noted, noteLesson, noteWork, progress } from "../ui/progress";

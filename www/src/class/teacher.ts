@@ -20,7 +20,7 @@
 import { button, h, say, set } from "../ui/dom";
 import { PageHeader } from "../ui/page-header";
 import type { Lab } from "../coursework/protocol";
-import { openStage } from "../learn/stage";
+import { openStage } from "../simulator/stage";
 import { classPage } from "../membership/teacher-room";
 import { at, signalAddress, leaveFrames } from "../ui/site";
 import { applyTheme } from "../ui/theme";

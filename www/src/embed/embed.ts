@@ -1,7 +1,7 @@
 // /embed/ is the simulator alone, for iframes in other sites. The URL fragment selects the scenario.
 
 import { at } from "../ui/site";
-import { showStartFailure, startPage } from "../learn/page";
+import { showStartFailure, startPage } from "../simulator/page";
 
 startPage().then(
   ({ stage }) => {

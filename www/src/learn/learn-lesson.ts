@@ -7,8 +7,8 @@ import { inDisplayOrder } from "../ui/choices";
 import { startAt } from "../ui/heading";
 import { gapOfLesson } from "../ui/progress";
 import { at } from "../ui/site";
-import { stepTime } from "./player";
-import type { Bug, Goal, Lesson, Opened } from "./stage";
+import { stepTime } from "../simulator/player";
+import type { Bug, Goal, Lesson, Opened } from "../simulator/stage";
 
 export interface LessonContext {
   /** The lesson's position, from 1, and the number of lessons. */

@@ -9,9 +9,9 @@ import { at } from "../ui/site";
 import { applyTheme } from "../ui/theme";
 import { LearnLesson } from "./learn-lesson";
 import { loadAhead } from "./load-ahead";
-import { showStartFailure, startPage, type Page } from "./page";
+import { showStartFailure, startPage, type Page } from "../simulator/page";
 import { share } from "./share";
-import type { Opened, Stage } from "./stage";
+import type { Opened, Stage } from "../simulator/stage";
 import { StageRules } from "./stage-rules";
 
 applyTheme();

@@ -2,8 +2,8 @@
 // needed.
 
 import { drawOnce, h, popover, say, set } from "../ui/dom";
-import type { Player } from "./player";
-import type { Bug, Property } from "./stage";
+import type { Player } from "../simulator/player";
+import type { Bug, Property } from "../simulator/stage";
 
 export class StageRules extends HTMLElement {
   #summary = h("span");

@@ -2,7 +2,7 @@
 // else the introduction to the gap's service.
 
 import { drawOnce, h } from "../../ui/dom";
-import { pack } from "../../learn/link";
+import { pack } from "../../simulator/link";
 import { at } from "../../ui/site";
 import type { Model } from "../model";
 import { introduction } from "./introduction";
