@@ -270,7 +270,7 @@ func TestStylesWorkInOldestSupportedBrowsers(t *testing.T) {
 // A page whose program is still being built is replaced by a placeholder. Pages that only prefetch the program are not.
 func TestPagesWaitForTheirPrograms(t *testing.T) {
 	o := sources(t)
-	writeFile(t, o.src, "waiting/waiting.html", `{{template "head" "Wait"}}{{.Made}} of {{.All}}{{.Why}}`)
+	writeFile(t, o.src, "manual/waiting.html", `{{template "head" "Wait"}}{{.Made}} of {{.All}}{{.Why}}`)
 	writeFile(t, o.src, "learn/index.html", `{{template "head" "Learn"}}{{with made "lab.wasm"}}ahead {{.}}{{end}}`)
 	writeFile(t, o.src, "lab/index.html", `{{template "head" "Lab"}}{{asset "lab.wasm"}}`)
 	o.later = []string{"lab.wasm"}

@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/lab/tool/toolchain/gorelease"
 )
 
-// waitingPage is a placeholder (www/src/waiting/waiting.html) for a page whose files `make run` is still building. It
+// waitingPage is a placeholder (www/src/manual/waiting.html) for a page whose files `make run` is still building. It
 // shows the progress of the build, and opens the real page when that is ready.
 type waitingPage struct {
 	page
@@ -36,7 +36,7 @@ func (p waitingPage) Section() string {
 }
 
 func (p waitingPage) render(s templateContext) ([]byte, error) {
-	return s.fill("waiting/waiting.html", p.address(), p)
+	return s.fill("manual/waiting.html", p.address(), p)
 }
 
 // leaveOutUnmade moves the files that could not be built out of o.built, and into o.later and o.unmade.

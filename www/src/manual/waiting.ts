@@ -1,6 +1,6 @@
 // The placeholder for a page whose programs are still being compiled. It reloads when the page's ETag changes.
 
-import "../manual/manual";
+import "./manual";
 
 async function version(): Promise<string | null> {
   return (await fetch(location.pathname, { method: "HEAD", cache: "no-cache" })).headers.get("ETag");
