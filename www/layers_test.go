@@ -1,6 +1,7 @@
 package www
 
 import (
+	"errors"
 	"go/parser"
 	"go/token"
 	"io/fs"
@@ -57,7 +58,7 @@ func TestFoldersUseOnlyThoseBelow(t *testing.T) {
 func TestPagesHaveNoImportCycles(t *testing.T) {
 	relativeImport := regexp.MustCompile(`(?:from |import |import\()"(\.[^"]+)"`)
 	imports := map[string][]string{}
-	err := fs.WalkDir(os.DirFS("."), "src", func(name string, _ fs.DirEntry, err error) error {
+	readImports := func(name string, _ fs.DirEntry, err error) error {
 		if err != nil || path.Ext(name) != ".ts" {
 			return err
 		}
@@ -66,7 +67,8 @@ func TestPagesHaveNoImportCycles(t *testing.T) {
 			imports[name] = append(imports[name], path.Join(path.Dir(name), string(match[1]))+".ts")
 		}
 		return err
-	})
+	}
+	err := errors.Join(fs.WalkDir(os.DirFS("."), "src", readImports), fs.WalkDir(os.DirFS("."), "test", readImports))
 	if err != nil || len(imports) < 100 {
 		t.Fatalf("%d files with imports, %v", len(imports), err)
 	}

@@ -2,7 +2,7 @@
 
 package tab
 
-// This file is the browser of the visitors' walks, which www/src/room/walk describes. A walk runs in Node, with the
+// This file is the browser of the visitors' walks, which www/test/room/walk describes. A walk runs in Node, with the
 // first page's models. It sends requests as lines of JSON, and this test carries them out on real servers in virtual
 // time. That time stands still while the test waits for a request.
 
@@ -54,7 +54,7 @@ func TestLessonsInRealTabs(t *testing.T) {
 	serveWalks(t, "lessons.ts", strconv.FormatUint(tier.Seed(t), 10), os.Getenv("ONLY"))
 }
 
-// serveWalks runs a program of www/src/room/walk, and carries out its requests.
+// serveWalks runs a program of www/test/room/walk, and carries out its requests.
 func serveWalks(t *testing.T, entry string, args ...string) {
 	program := exec.Command("node", append([]string{bundleWalk(t, entry)}, args...)...)
 	program.Stderr = t.Output()
@@ -86,7 +86,7 @@ func bundleWalk(t *testing.T, entry string) string {
 		tier.Missing(t, "Node")
 	}
 	program := filepath.Join(t.TempDir(), "walk.mjs")
-	output, err := exec.Command("go", "run", "github.com/evanw/esbuild/cmd/esbuild", "../../www/src/room/walk/"+entry,
+	output, err := exec.Command("go", "run", "github.com/evanw/esbuild/cmd/esbuild", "../../www/test/room/walk/"+entry,
 		"--bundle", "--platform=node", "--format=esm", "--outfile="+program).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v: %s", err, output)
@@ -94,7 +94,7 @@ func bundleWalk(t *testing.T, entry string) string {
 	return program
 }
 
-// visitorRequest is a Request of www/src/room/walk/browser.ts.
+// visitorRequest is a Request of www/test/room/walk/browser.ts.
 type visitorRequest struct {
 	Do         string
 	Seed       uint64
@@ -264,7 +264,7 @@ func (b *visitorBrowser) run(tab *visitorTab, command kv.Command, value string) 
 	})
 }
 
-// truthOf returns a Truth of www/src/room/walk/truth.ts.
+// truthOf returns a Truth of www/test/room/walk/truth.ts.
 func (b *visitorBrowser) truthOf(room *visitorRoom) any {
 	places := map[raft.ID]serverPlace{}
 	var teaching view.Teaching

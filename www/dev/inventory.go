@@ -86,11 +86,16 @@ func moduleOf(repository fs.FS, file string) string {
 
 // pageTests returns the files with the unit tests of the pages.
 func pageTests() (files []string, err error) {
-	err = fs.WalkDir(os.DirFS("."), "www/src", func(name string, entry fs.DirEntry, err error) error {
+	collect := func(name string, _ fs.DirEntry, err error) error {
 		if strings.HasSuffix(name, ".test.ts") {
 			files = append(files, name)
 		}
 		return err
-	})
-	return files, err
+	}
+	for _, folder := range []string{"www/src", "www/test"} {
+		if err := fs.WalkDir(os.DirFS("."), folder, collect); err != nil {
+			return nil, err
+		}
+	}
+	return files, nil
 }

@@ -28,7 +28,7 @@ type pageFile struct {
 }
 
 // The page's models solve all gaps with a print, a renamed variable, a helper function, a deleted or a copied comment,
-// or an answer above the comment. www/src/lab/gaps/detours has the walks, and this test builds their programs.
+// or an answer above the comment. www/test/lab/detours has the walks, and this test builds their programs.
 func TestHarmlessEditsChangeNothing(t *testing.T) {
 	tier.Lab(t)
 	tier.Once(t)
@@ -50,7 +50,7 @@ func TestHarmlessEditsChangeNothing(t *testing.T) {
 		return filepath.Join(temp, name)
 	}
 	walks, lab := filepath.Join(temp, "main.mjs"), save("lab.json", labForWalks(t))
-	run("go", "run", "github.com/evanw/esbuild/cmd/esbuild", "../../../../www/src/lab/gaps/detours/main.ts",
+	run("go", "run", "github.com/evanw/esbuild/cmd/esbuild", "../../../../www/test/lab/detours/main.ts",
 		"--bundle", "--platform=node", "--format=esm", "--log-level=warning", "--outfile="+walks)
 	var parts []struct {
 		Folder string

@@ -1,19 +1,29 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { toLink } from "../ui/bytes";
-import { countVotes, projectorMistakes, mistakeText, mistakes, nameOnBoard, studentsOf } from "./board";
-import { progressCsv } from "./export";
-import { merge, put, readFacts } from "./facts";
-import { codeOfClass, newClass, readClass, writeClass } from "./storage";
-import { Member, newMembership, studentKeys, type MembershipStorage } from "./member";
-import { isRude, generatedName, normalizeName } from "./names";
-import { readQuestion } from "./question";
-import { Roster } from "./roster";
-import { rowOf } from "./stored-class";
-import { quizzesOf } from "./marks";
-import { codeOf, formatCode, idOf, keysOf, Cipher, readCode, readKey, splitSender, withSender } from "./crypto";
-import type { Facts } from "../membership/state";
+import { toLink } from "../../src/ui/bytes";
+import { countVotes, projectorMistakes, mistakeText, mistakes, nameOnBoard, studentsOf } from "../../src/class/board";
+import { progressCsv } from "../../src/class/export";
+import { merge, put, readFacts } from "../../src/class/facts";
+import { codeOfClass, newClass, readClass, writeClass } from "../../src/class/storage";
+import { Member, newMembership, studentKeys, type MembershipStorage } from "../../src/class/member";
+import { isRude, generatedName, normalizeName } from "../../src/class/names";
+import { readQuestion } from "../../src/class/question";
+import { Roster } from "../../src/class/roster";
+import { rowOf } from "../../src/class/stored-class";
+import { quizzesOf } from "../../src/class/marks";
+import {
+  codeOf,
+  formatCode,
+  idOf,
+  keysOf,
+  Cipher,
+  readCode,
+  readKey,
+  splitSender,
+  withSender,
+} from "../../src/class/crypto";
+import type { Facts } from "../../src/membership/state";
 
 const minute = 60_000,
   noon = 1.8e12;

@@ -3,16 +3,24 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { lessons } from "../ui/progress";
-import { studentsOf, submissions } from "./board";
-import { maxQuizzes } from "./facts";
-import { Member, newMembership } from "./member";
-import { Roster } from "./roster";
+import { lessons } from "../../src/ui/progress";
+import { studentsOf, submissions } from "../../src/class/board";
+import { maxQuizzes } from "../../src/class/facts";
+import { Member, newMembership } from "../../src/class/member";
+import { Roster } from "../../src/class/roster";
 import { Browser, inPage, Page, startBrowsers } from "./simulation/browsers";
-import type { StoredClass } from "./state";
-import type { Facts } from "../membership/state";
-import { addClass, codeOfClass, maxFileSize, newClass, readClass, storedClass, writeClass } from "./storage";
-import { maxStudents } from "./stored-class";
+import type { StoredClass } from "../../src/class/state";
+import type { Facts } from "../../src/membership/state";
+import {
+  addClass,
+  codeOfClass,
+  maxFileSize,
+  newClass,
+  readClass,
+  storedClass,
+  writeClass,
+} from "../../src/class/storage";
+import { maxStudents } from "../../src/class/stored-class";
 
 const noon = 1.8e12;
 const idOf = (n: number) => `f${n.toString(16).padStart(15, "0")}`;

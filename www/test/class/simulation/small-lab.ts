@@ -1,9 +1,9 @@
 // A lab with three gaps, and a compiler and a sandbox that judge its text without Go. Gap N is the line answer(N, …),
 // and its test passes if it and all earlier gaps are "right".
 
-import type { Problem, SourceFile } from "../../coursework/source";
-import type { Dependencies } from "../../lab/model";
-import type { RunRequest } from "../../coursework/protocol";
+import type { Problem, SourceFile } from "../../../src/coursework/source";
+import type { Dependencies } from "../../../src/lab/model";
+import type { RunRequest } from "../../../src/coursework/protocol";
 
 export type Answer = "open" | "wrong" | "right";
 export const gapNumbers = [1, 2, 3];

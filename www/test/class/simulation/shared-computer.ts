@@ -3,11 +3,11 @@
 
 import assert from "node:assert/strict";
 
-import { noteLesson, progress } from "../../ui/progress";
-import type { Student } from "../board";
-import { arrivalIn, identify, joinClass, leaveClass } from "../enrollment";
-import { storedPaper } from "../../membership/paper";
-import { countCorrect, readResult, type Result } from "../../membership/result";
+import { noteLesson, progress } from "../../../src/ui/progress";
+import type { Student } from "../../../src/class/board";
+import { arrivalIn, identify, joinClass, leaveClass } from "../../../src/class/enrollment";
+import { storedPaper } from "../../../src/membership/paper";
+import { countCorrect, readResult, type Result } from "../../../src/membership/result";
 import { Browser } from "./browsers";
 import { sections, StudentTab, type Lecture, type Section } from "./lecture";
 

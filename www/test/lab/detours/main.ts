@@ -15,12 +15,12 @@ import process from "node:process";
 import { mock } from "node:test";
 import { setImmediate } from "node:timers/promises";
 
-import { progress, serviceGaps } from "../../../ui/progress";
-import type { SourceFile } from "../../../coursework/source";
-import { Model } from "../../model";
-import type { Lab } from "../../../coursework/protocol";
-import { nextGap } from "../../results/next-step";
-import { recordProgress } from "../progress";
+import { progress, serviceGaps } from "../../../src/ui/progress";
+import type { SourceFile } from "../../../src/coursework/source";
+import { Model } from "../../../src/lab/model";
+import type { Lab } from "../../../src/coursework/protocol";
+import { nextGap } from "../../../src/lab/results/next-step";
+import { recordProgress } from "../../../src/lab/gaps/progress";
 import { answerAbove, answerBelow, type Edit, edits, type Solution } from "./edits";
 import { keyOf, type Part, Programs } from "./programs";
 

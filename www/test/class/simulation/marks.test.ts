@@ -6,13 +6,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { countCorrect, readResult, type Result } from "../../membership/result";
-import { noteLab, noteLesson, progress } from "../../ui/progress";
-import { studentsOf, type Student } from "../board";
-import { progressCsv } from "../export";
-import { quizzesOf } from "../marks";
-import { Roster } from "../roster";
-import { readClass, writeClass } from "../storage";
+import { countCorrect, readResult, type Result } from "../../../src/membership/result";
+import { noteLab, noteLesson, progress } from "../../../src/ui/progress";
+import { studentsOf, type Student } from "../../../src/class/board";
+import { progressCsv } from "../../../src/class/export";
+import { quizzesOf } from "../../../src/class/marks";
+import { Roster } from "../../../src/class/roster";
+import { readClass, writeClass } from "../../../src/class/storage";
 import { Browser } from "./browsers";
 import { identities, Lecture, OwnTab, sections, TeacherTab, type Section } from "./lecture";
 import { course } from "./pages";

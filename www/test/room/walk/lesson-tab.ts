@@ -1,8 +1,8 @@
 // The tab in which a learner takes a lesson, without its elements.
 
 import { setImmediate as nextTurn } from "node:timers/promises";
-import type { Result, State } from "../../client/api";
-import { LessonProgress, type Controls, type Step } from "../lesson/progress";
+import type { Result, State } from "../../../src/client/api";
+import { LessonProgress, type Controls, type Step } from "../../../src/room/lesson/progress";
 import { request } from "./browser";
 
 export class LessonTab {

@@ -1,7 +1,7 @@
 // A visitor, who carries out a script in the browser and reads the screens after each step.
 
-import { cutOff } from "../network";
-import { storeStage, type Action } from "../tour";
+import { cutOff } from "../../../src/room/network";
+import { storeStage, type Action } from "../../../src/room/tour";
 import { request } from "./browser";
 import { checkAlways, checkSettled } from "./claims";
 import { Page } from "./page";

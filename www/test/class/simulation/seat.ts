@@ -1,8 +1,8 @@
 // A seat in a simulated class. It acts on a device, and keeps its own record of what its students have done. From that
 // record alone it says what the board may show about them.
 
-import { noteLesson } from "../../ui/progress";
-import { isInLab } from "../course";
+import { noteLesson } from "../../../src/ui/progress";
+import { isInLab } from "../../../src/class/course";
 import { Browser, later, now } from "./browsers";
 import { Device, latency, lessonNumbers, numberOf, type TeacherPage } from "./pages";
 import { minute, second, type Action } from "./script";

@@ -1,6 +1,6 @@
 // What has really happened in a room, as wasm/tab/visitor_truth_test.go has recorded it. This file uses no page model.
 
-import type { Teaching } from "../../client/api";
+import type { Teaching } from "../../../src/client/api";
 
 export interface Recorded {
   now: number;

@@ -1,25 +1,25 @@
 // The pages of the teacher and of the students. They connect the product's models as teacher.ts, student.ts and lab.ts
 // do, but draw nothing, and send their messages without encryption.
 
-import { remembered } from "../../platform/web-storage";
-import type { CodeEditor } from "../../lab/editor/code-editor";
-import { recordProgress } from "../../lab/gaps/progress";
-import { Model } from "../../lab/model";
-import type { Reader } from "../../lab/workspace/reader";
-import { Workspace } from "../../lab/workspace/workspace";
-import { Emitter } from "../../ui/emitter";
-import { noted, noteWork, progress } from "../../ui/progress";
-import { Activities } from "../activities";
-import { studentsOf, type Student } from "../board";
-import type { Classroom } from "../classroom";
-import { courseOf, isInLab } from "../course";
-import { idOf, keysOf, readKey } from "../crypto";
-import { arrivalIn, identify, joinClass, leaveClass, memberOf } from "../enrollment";
-import { classKey } from "../../membership/entry";
-import { getValue } from "../facts";
-import { progressValues, type Member, type TeacherMessage } from "../member";
-import { Roster } from "../roster";
-import { newClass, readClass, writeClass } from "../storage";
+import { remembered } from "../../../src/platform/web-storage";
+import type { CodeEditor } from "../../../src/lab/editor/code-editor";
+import { recordProgress } from "../../../src/lab/gaps/progress";
+import { Model } from "../../../src/lab/model";
+import type { Reader } from "../../../src/lab/workspace/reader";
+import { Workspace } from "../../../src/lab/workspace/workspace";
+import { Emitter } from "../../../src/ui/emitter";
+import { noted, noteWork, progress } from "../../../src/ui/progress";
+import { Activities } from "../../../src/class/activities";
+import { studentsOf, type Student } from "../../../src/class/board";
+import type { Classroom } from "../../../src/class/classroom";
+import { courseOf, isInLab } from "../../../src/class/course";
+import { idOf, keysOf, readKey } from "../../../src/class/crypto";
+import { arrivalIn, identify, joinClass, leaveClass, memberOf } from "../../../src/class/enrollment";
+import { classKey } from "../../../src/membership/entry";
+import { getValue } from "../../../src/class/facts";
+import { progressValues, type Member, type TeacherMessage } from "../../../src/class/member";
+import { Roster } from "../../../src/class/roster";
+import { newClass, readClass, writeClass } from "../../../src/class/storage";
 import { Browser, later, Page } from "./browsers";
 import { lab, newTools } from "./small-lab";
 

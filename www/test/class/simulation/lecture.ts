@@ -1,21 +1,29 @@
 // A class whose network is in the hands of a test. The teacher's tabs run Classroom, with its storage and encryption.
 // The students' tabs connect the models as student.ts and exam.ts do.
 
-import { answer, collectPaper, handIn, newPaper, storedPaper, storePaper, type Paper } from "../../membership/paper";
-import { liveQuiz } from "../../membership/quiz";
-import { countCorrect } from "../../membership/result";
-import { remembered } from "../../platform/web-storage";
-import { fromBase64, toBase64, toLink } from "../../ui/bytes";
-import { Emitter } from "../../ui/emitter";
-import { noted, progress } from "../../ui/progress";
-import { Activities } from "../activities";
-import { Classroom } from "../classroom";
-import { Cipher, codeOf, idOf, keysOf, readKey, roomOf, withSender } from "../crypto";
-import { joinClass, memberOf } from "../enrollment";
-import { classKey } from "../../membership/entry";
-import { progressValues, type Member } from "../member";
-import { addClass, readClass, storedClass, writeClass } from "../storage";
-import { deliverUnsent } from "../unsent";
+import {
+  answer,
+  collectPaper,
+  handIn,
+  newPaper,
+  storedPaper,
+  storePaper,
+  type Paper,
+} from "../../../src/membership/paper";
+import { liveQuiz } from "../../../src/membership/quiz";
+import { countCorrect } from "../../../src/membership/result";
+import { remembered } from "../../../src/platform/web-storage";
+import { fromBase64, toBase64, toLink } from "../../../src/ui/bytes";
+import { Emitter } from "../../../src/ui/emitter";
+import { noted, progress } from "../../../src/ui/progress";
+import { Activities } from "../../../src/class/activities";
+import { Classroom } from "../../../src/class/classroom";
+import { Cipher, codeOf, idOf, keysOf, readKey, roomOf, withSender } from "../../../src/class/crypto";
+import { joinClass, memberOf } from "../../../src/class/enrollment";
+import { classKey } from "../../../src/membership/entry";
+import { progressValues, type Member } from "../../../src/class/member";
+import { addClass, readClass, storedClass, writeClass } from "../../../src/class/storage";
+import { deliverUnsent } from "../../../src/class/unsent";
 import { Browser, inPage, now, Page, runUntil, startBrowsers } from "./browsers";
 
 /** The teacher's two classes. */

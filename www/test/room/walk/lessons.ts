@@ -5,9 +5,9 @@
 //
 // A step must end only by its own event, its text must be true, and doing what it says must finish the lesson.
 
-import type { Teaching } from "../../client/api";
-import type { Step } from "../lesson/progress";
-import { realLessons, type RealLesson } from "../lesson/real";
+import type { Teaching } from "../../../src/client/api";
+import type { Step } from "../../../src/room/lesson/progress";
+import { realLessons, type RealLesson } from "../../../src/room/lesson/real";
 import { request } from "./browser";
 import { claimsOf, type Facts } from "./lesson-claims";
 import { LessonTab } from "./lesson-tab";

@@ -3,8 +3,8 @@
 
 import { setMaxListeners } from "node:events";
 import { setImmediate as settle } from "node:timers/promises";
-import { WorkStore, type Version } from "../../lab/workspace/work-store";
-import type { Stored } from "../../lab/workspace/stored-work";
+import { WorkStore, type Version } from "../../../src/lab/workspace/work-store";
+import type { Stored } from "../../../src/lab/workspace/stored-work";
 
 /** The characters that Chromium lets a site keep in localStorage. */
 const storageQuota = 5 << 20;

@@ -1,7 +1,7 @@
 // What a tab shows, and how a walk reads its sentences.
 
-import type { ShownCommand } from "../../pictures/ring-commands";
-import type { Step } from "../tour";
+import type { ShownCommand } from "../../../src/pictures/ring-commands";
+import type { Step } from "../../../src/room/tour";
 import type { Truth } from "./truth";
 
 export interface Screen {

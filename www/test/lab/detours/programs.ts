@@ -2,9 +2,9 @@
 
 import { spawnSync } from "node:child_process";
 
-import type { SourceFile } from "../../../coursework/source";
-import type { Dependencies } from "../../model";
-import type { Answers, RunRequest } from "../../../coursework/protocol";
+import type { SourceFile } from "../../../src/coursework/source";
+import type { Dependencies } from "../../../src/lab/model";
+import type { Answers, RunRequest } from "../../../src/coursework/protocol";
 
 /** The files of the Raft, whose folder is "", or those of a service. */
 export interface Part {

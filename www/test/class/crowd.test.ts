@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import type { Progress } from "../ui/progress";
-import { studentsOf } from "./board";
-import { Member, newMembership, progressValues, type MembershipStorage } from "./member";
-import { Roster } from "./roster";
+import type { Progress } from "../../src/ui/progress";
+import { studentsOf } from "../../src/class/board";
+import { Member, newMembership, progressValues, type MembershipStorage } from "../../src/class/member";
+import { Roster } from "../../src/class/roster";
 import { random } from "./simulation/random";
-import type { StoredClass } from "./state";
+import type { StoredClass } from "../../src/class/state";
 
 const nothing: Progress = {
   lessons: [],

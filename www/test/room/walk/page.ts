@@ -1,13 +1,13 @@
 // One tab's page, without its elements. It asks the same models as they do.
 
-import type { State } from "../../client/api";
-import { momentOf } from "../../pictures/timeline";
-import { membersOf } from "../../ui/labels";
-import { LastElection, refreshed, type ElectionSummary } from "../election";
-import { RecentCommands, type WaitingWrite } from "../recent-commands";
-import { labelsAt, replayOf } from "../replay/record";
-import { serverLabels } from "../ring-servers";
-import { followTour } from "../tour";
+import type { State } from "../../../src/client/api";
+import { momentOf } from "../../../src/pictures/timeline";
+import { membersOf } from "../../../src/ui/labels";
+import { LastElection, refreshed, type ElectionSummary } from "../../../src/room/election";
+import { RecentCommands, type WaitingWrite } from "../../../src/room/recent-commands";
+import { labelsAt, replayOf } from "../../../src/room/replay/record";
+import { serverLabels } from "../../../src/room/ring-servers";
+import { followTour } from "../../../src/room/tour";
 import { request } from "./browser";
 import type { ReplayFrame, Screen } from "./screen";
 

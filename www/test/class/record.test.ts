@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { markOf } from "../membership/result";
-import { merge } from "./facts";
-import { resultsOf } from "./marks";
+import { markOf } from "../../src/membership/result";
+import { merge } from "../../src/class/facts";
+import { resultsOf } from "../../src/class/marks";
 import { random, shuffle } from "./simulation/random";
-import type { Facts } from "../membership/state";
+import type { Facts } from "../../src/membership/state";
 
 const noon = 1.8e12;
 

@@ -3,15 +3,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { countedInstead, hasOtherPaper, hasUnsentAnswers, isOpen, isOver, resultOf } from "../membership/paper";
-import { noteLesson, noteWork } from "../ui/progress";
-import type { Activities } from "./activities";
-import { identify, joinClass } from "./enrollment";
-import { maxQuizzes } from "./facts";
-import { isStuck } from "./help";
-import { destinationOf } from "./member";
+import { countedInstead, hasOtherPaper, hasUnsentAnswers, isOpen, isOver, resultOf } from "../../src/membership/paper";
+import { noteLesson, noteWork } from "../../src/ui/progress";
+import type { Activities } from "../../src/class/activities";
+import { identify, joinClass } from "../../src/class/enrollment";
+import { maxQuizzes } from "../../src/class/facts";
+import { isStuck } from "../../src/class/help";
+import { destinationOf } from "../../src/class/member";
 import { emptyClass, identities, Lecture, OwnTab, type StudentTab, TeacherTab } from "./simulation/lecture";
-import { addClass, deleteClass, readClass, storedClass, writeClass } from "./storage";
+import { addClass, deleteClass, readClass, storedClass, writeClass } from "../../src/class/storage";
 
 const minute = 60_000;
 const week = 7 * 24 * 60 * minute;
