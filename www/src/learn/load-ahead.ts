@@ -13,7 +13,7 @@ interface Connection {
 let begun = false;
 
 /** Prefetches once enough lessons are done, except on phones, on metered connections, and in a class, which staggers
- * its downloads (class/load-lab.ts). */
+ * its downloads (class/student/load-lab.ts). */
 export function loadAhead(lessonsDone: number): void {
   const { saveData, type } = (navigator as Navigator & { connection?: Connection }).connection ?? {};
   if (

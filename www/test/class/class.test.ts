@@ -2,16 +2,23 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { toLink } from "../../src/ui/bytes";
-import { countVotes, projectorMistakes, mistakeText, mistakes, nameOnBoard, studentsOf } from "../../src/class/board";
-import { progressCsv } from "../../src/class/export";
-import { merge, put, readFacts } from "../../src/class/facts";
-import { codeOfClass, newClass, readClass, writeClass } from "../../src/class/storage";
-import { Member, newMembership, studentKeys, type MembershipStorage } from "../../src/class/member";
-import { isRude, generatedName, normalizeName } from "../../src/class/names";
-import { readQuestion } from "../../src/class/question";
-import { Roster } from "../../src/class/roster";
-import { rowOf } from "../../src/class/stored-class";
-import { quizzesOf } from "../../src/class/marks";
+import {
+  countVotes,
+  projectorMistakes,
+  mistakeText,
+  mistakes,
+  nameOnBoard,
+  studentsOf,
+} from "../../src/class/model/board";
+import { progressCsv } from "../../src/class/teacher/export";
+import { merge, put, readFacts } from "../../src/class/model/facts";
+import { codeOfClass, newClass, readClass, writeClass } from "../../src/class/teacher/storage";
+import { Member, newMembership, studentKeys, type MembershipStorage } from "../../src/class/model/member";
+import { isRude, generatedName, normalizeName } from "../../src/class/model/names";
+import { readQuestion } from "../../src/class/model/question";
+import { Roster } from "../../src/class/model/roster";
+import { rowOf } from "../../src/class/model/stored-class";
+import { quizzesOf } from "../../src/class/model/marks";
 import {
   codeOf,
   formatCode,
@@ -22,7 +29,7 @@ import {
   readKey,
   splitSender,
   withSender,
-} from "../../src/class/crypto";
+} from "../../src/class/net/crypto";
 import type { Facts } from "../../src/membership/state";
 
 const minute = 60_000,

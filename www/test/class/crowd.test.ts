@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import type { Progress } from "../../src/ui/progress";
-import { studentsOf } from "../../src/class/board";
-import { Member, newMembership, progressValues, type MembershipStorage } from "../../src/class/member";
-import { Roster } from "../../src/class/roster";
+import { studentsOf } from "../../src/class/model/board";
+import { Member, newMembership, progressValues, type MembershipStorage } from "../../src/class/model/member";
+import { Roster } from "../../src/class/model/roster";
 import { random } from "./simulation/random";
-import type { StoredClass } from "../../src/class/state";
+import type { StoredClass } from "../../src/class/model/state";
 
 const nothing: Progress = {
   lessons: [],

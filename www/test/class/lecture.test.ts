@@ -5,13 +5,13 @@ import { test } from "node:test";
 
 import { countedInstead, hasOtherPaper, hasUnsentAnswers, isOpen, isOver, resultOf } from "../../src/membership/paper";
 import { noteLesson, noteWork } from "../../src/ui/progress";
-import type { Activities } from "../../src/class/activities";
-import { identify, joinClass } from "../../src/class/enrollment";
-import { maxQuizzes } from "../../src/class/facts";
-import { isStuck } from "../../src/class/help";
-import { destinationOf } from "../../src/class/member";
+import type { Activities } from "../../src/class/teacher/activities";
+import { identify, joinClass } from "../../src/class/student/enrollment";
+import { maxQuizzes } from "../../src/class/model/facts";
+import { isStuck } from "../../src/class/model/help";
+import { destinationOf } from "../../src/class/model/member";
 import { emptyClass, identities, Lecture, OwnTab, type StudentTab, TeacherTab } from "./simulation/lecture";
-import { addClass, deleteClass, readClass, storedClass, writeClass } from "../../src/class/storage";
+import { addClass, deleteClass, readClass, storedClass, writeClass } from "../../src/class/teacher/storage";
 
 const minute = 60_000;
 const week = 7 * 24 * 60 * minute;

@@ -4,12 +4,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { lessons } from "../../src/ui/progress";
-import { studentsOf, submissions } from "../../src/class/board";
-import { maxQuizzes } from "../../src/class/facts";
-import { Member, newMembership } from "../../src/class/member";
-import { Roster } from "../../src/class/roster";
+import { studentsOf, submissions } from "../../src/class/model/board";
+import { maxQuizzes } from "../../src/class/model/facts";
+import { Member, newMembership } from "../../src/class/model/member";
+import { Roster } from "../../src/class/model/roster";
 import { Browser, inPage, Page, startBrowsers } from "./simulation/browsers";
-import type { StoredClass } from "../../src/class/state";
+import type { StoredClass } from "../../src/class/model/state";
 import type { Facts } from "../../src/membership/state";
 import {
   addClass,
@@ -19,8 +19,8 @@ import {
   readClass,
   storedClass,
   writeClass,
-} from "../../src/class/storage";
-import { maxStudents } from "../../src/class/stored-class";
+} from "../../src/class/teacher/storage";
+import { maxStudents } from "../../src/class/model/stored-class";
 
 const noon = 1.8e12;
 const idOf = (n: number) => `f${n.toString(16).padStart(15, "0")}`;

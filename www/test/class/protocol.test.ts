@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { refusalText } from "../../src/class/board";
-import type { TeacherMessage } from "../../src/class/member";
-import { mismatchOf, protocol } from "../../src/class/protocol";
+import { refusalText } from "../../src/class/model/board";
+import type { TeacherMessage } from "../../src/class/model/member";
+import { mismatchOf, protocol } from "../../src/class/model/protocol";
 import { identities, Lecture, OwnTab, TeacherTab } from "./simulation/lecture";
 
 function classWithAnn() {

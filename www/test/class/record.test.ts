@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { markOf } from "../../src/membership/result";
-import { merge } from "../../src/class/facts";
-import { resultsOf } from "../../src/class/marks";
+import { merge } from "../../src/class/model/facts";
+import { resultsOf } from "../../src/class/model/marks";
 import { random, shuffle } from "./simulation/random";
 import type { Facts } from "../../src/membership/state";
 

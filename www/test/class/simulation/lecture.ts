@@ -16,14 +16,14 @@ import { remembered } from "../../../src/platform/web-storage";
 import { fromBase64, toBase64, toLink } from "../../../src/ui/bytes";
 import { Emitter } from "../../../src/ui/emitter";
 import { noted, progress } from "../../../src/ui/progress";
-import { Activities } from "../../../src/class/activities";
-import { Classroom } from "../../../src/class/classroom";
-import { Cipher, codeOf, idOf, keysOf, readKey, roomOf, withSender } from "../../../src/class/crypto";
-import { joinClass, memberOf } from "../../../src/class/enrollment";
+import { Activities } from "../../../src/class/teacher/activities";
+import { Classroom } from "../../../src/class/teacher/classroom";
+import { Cipher, codeOf, idOf, keysOf, readKey, roomOf, withSender } from "../../../src/class/net/crypto";
+import { joinClass, memberOf } from "../../../src/class/student/enrollment";
 import { classKey } from "../../../src/membership/entry";
-import { progressValues, type Member } from "../../../src/class/member";
-import { addClass, readClass, storedClass, writeClass } from "../../../src/class/storage";
-import { deliverUnsent } from "../../../src/class/unsent";
+import { progressValues, type Member } from "../../../src/class/model/member";
+import { addClass, readClass, storedClass, writeClass } from "../../../src/class/teacher/storage";
+import { deliverUnsent } from "../../../src/class/student/unsent";
 import { Browser, inPage, now, Page, runUntil, startBrowsers } from "./browsers";
 
 /** The teacher's two classes. */

@@ -8,11 +8,11 @@ import { test } from "node:test";
 
 import { countCorrect, readResult, type Result } from "../../../src/membership/result";
 import { noteLab, noteLesson, progress } from "../../../src/ui/progress";
-import { studentsOf, type Student } from "../../../src/class/board";
-import { progressCsv } from "../../../src/class/export";
-import { quizzesOf } from "../../../src/class/marks";
-import { Roster } from "../../../src/class/roster";
-import { readClass, writeClass } from "../../../src/class/storage";
+import { studentsOf, type Student } from "../../../src/class/model/board";
+import { progressCsv } from "../../../src/class/teacher/export";
+import { quizzesOf } from "../../../src/class/model/marks";
+import { Roster } from "../../../src/class/model/roster";
+import { readClass, writeClass } from "../../../src/class/teacher/storage";
 import { Browser } from "./browsers";
 import { identities, Lecture, OwnTab, sections, TeacherTab, type Section } from "./lecture";
 import { course } from "./pages";

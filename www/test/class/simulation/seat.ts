@@ -2,7 +2,7 @@
 // record alone it says what the board may show about them.
 
 import { noteLesson } from "../../../src/ui/progress";
-import { isInLab } from "../../../src/class/course";
+import { isInLab } from "../../../src/class/model/course";
 import { Browser, later, now } from "./browsers";
 import { Device, latency, lessonNumbers, numberOf, type TeacherPage } from "./pages";
 import { minute, second, type Action } from "./script";

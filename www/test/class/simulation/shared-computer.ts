@@ -4,8 +4,8 @@
 import assert from "node:assert/strict";
 
 import { noteLesson, progress } from "../../../src/ui/progress";
-import type { Student } from "../../../src/class/board";
-import { arrivalIn, identify, joinClass, leaveClass } from "../../../src/class/enrollment";
+import type { Student } from "../../../src/class/model/board";
+import { arrivalIn, identify, joinClass, leaveClass } from "../../../src/class/student/enrollment";
 import { storedPaper } from "../../../src/membership/paper";
 import { countCorrect, readResult, type Result } from "../../../src/membership/result";
 import { Browser } from "./browsers";

@@ -5,8 +5,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { isInLab } from "../../../src/class/course";
-import { problemsOf, statusText } from "../../../src/class/help";
+import { isInLab } from "../../../src/class/model/course";
+import { problemsOf, statusText } from "../../../src/class/model/help";
 import { later, now, runUntil, startBrowsers } from "./browsers";
 import { Checker, maxLag, type Fault } from "./checker";
 import { course, TeacherPage } from "./pages";

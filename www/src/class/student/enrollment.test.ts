@@ -1,0 +1,187 @@
+import assert from "node:assert/strict";
+import { beforeEach, test } from "node:test";
+
+import { remember, remembered } from "../../platform/web-storage";
+import { freshStart, noteQuizResult, noteLab, noteLesson, progress } from "../../ui/progress";
+import { codeOf, keysOf, readKey } from "../net/crypto";
+import { arrivalIn, identify, joinClass, leaveClass, memberOf } from "./enrollment";
+import { classKey } from "../../membership/entry";
+
+const teacher = keysOf().publicKey;
+const otherTeacher = keysOf().publicKey;
+const code = codeOf(teacher);
+const otherCode = codeOf(otherTeacher);
+const secretIn = (code: string) => memberOf(code).membership?.secret;
+const previousStudent = (code: string) => arrivalIn(code)?.student ?? "";
+const same = { isStudent: true };
+const takesOver = { isStudent: false };
+const afresh = { isStudent: false, startsAfresh: true };
+
+/** Each test begins in a browser in which Ana has joined the class, and has done some work. */
+let ana = "";
+beforeEach(() => {
+  const items = new Map<string, string>();
+  const localStorage = {
+    getItem: (key: string) => items.get(key) ?? null,
+    setItem: (key: string, value: string) => items.set(key, value),
+    removeItem: (key: string) => items.delete(key),
+  };
+  Object.assign(globalThis, { localStorage, window: new EventTarget() });
+  joinClass(teacher);
+  memberOf(code).rename("Ana");
+  memberOf(code).setFact("number", "123");
+  ana = secretIn(code)!;
+  noteLesson(1, { done: true, guess: 2 });
+  noteLab({ gaps: [1] });
+  noteQuizResult("her result");
+});
+
+test("joining again without having left asks who it is, and either answer follows the class again", () => {
+  const go = { said: { go: [Date.now(), "gap 1"] }, at: Date.now(), got: "" };
+  const destination = () => {
+    const member = memberOf(code);
+    member.receive(go);
+    return member.takeCommand();
+  };
+  assert.deepEqual([destination(), destination()], ["gap 1", undefined]);
+  for (const who of [same, takesOver]) {
+    joinClass(teacher);
+    assert.equal(previousStudent(code), "Ana");
+    identify(code, who);
+    assert.deepEqual([secretIn(code) === ana, destination()], [who === same, "gap 1"]);
+  }
+});
+
+test("another class asks too, although nobody has left", () => {
+  joinClass(otherTeacher);
+  assert.equal(previousStudent(otherCode), "Ana");
+});
+
+test("after leaving, no tab speaks for the student until they say that they are back", () => {
+  const tab = memberOf(code);
+  leaveClass(code);
+  joinClass(teacher);
+  assert.deepEqual([previousStudent(code), tab.message().told], ["Ana", {}]);
+  leaveClass(code); // somebody does not want to join
+  joinClass(teacher);
+  identify(code, same);
+  identify(code, afresh); // in another tab, too late
+  assert.deepEqual([secretIn(code), tab.name, progress().quizResult], [ana, "Ana", "her result"]);
+});
+
+test("a new student may take over the progress, but never the name, the number or the answers", () => {
+  const tab = memberOf(code);
+  leaveClass(code);
+  joinClass(teacher);
+  identify(code, takesOver);
+  const { membership, name, number } = memberOf(code);
+  assert.deepEqual([membership!.secret === ana, membership!.unnamed, name === "Ana", number], [false, true, false, ""]);
+  const { lessons, gaps, guesses, quizResult } = progress();
+  assert.deepEqual([lessons, gaps, guesses, quizResult, freshStart().codeOf], [[1], [1], {}, "", ""]);
+  assert.equal(tab.membership, undefined);
+});
+
+test("a fresh start remembers whose code the lab has, even if the next student never opens it", () => {
+  for (const name of ["Yves", "Zed"]) {
+    leaveClass(code);
+    joinClass(teacher);
+    identify(code, afresh);
+    memberOf(code).rename(name);
+    assert.deepEqual([progress().lessons, progress().gaps, freshStart().codeOf], [[], [], "Ana"]);
+  }
+});
+
+test("the next person is asked in any class, and the class that was left still asks later", () => {
+  leaveClass(code);
+  joinClass(otherTeacher);
+  assert.equal(previousStudent(otherCode), "Ana");
+  identify(otherCode, afresh);
+  assert.deepEqual([memberOf(otherCode).membership?.unnamed, progress().lessons], [true, []]);
+  joinClass(teacher);
+  assert.equal(previousStudent(code), "Ana");
+});
+
+test("leaving on the page of an earlier version counts too", () => {
+  remember(classKey, "");
+  joinClass(teacher);
+  assert.deepEqual([previousStudent(code), remembered(classKey)], ["Ana", code]);
+});
+
+test("a link from a student's other device says who they are", () => {
+  leaveClass(code);
+  joinClass(teacher, readKey(ana));
+  assert.deepEqual([previousStudent(code), secretIn(code)], ["", ana]);
+  memberOf(code).rename("Ana");
+  leaveClass(code);
+  const zed = keysOf().secretKey;
+  joinClass(teacher, zed);
+  identify(code, afresh);
+  assert.deepEqual([readKey(secretIn(code)), progress().lessons], [zed, []]);
+});
+
+test("earlier students' work is kept through any change of student, until the teacher has it", () => {
+  const unsent = () => memberOf(code).membership!.unsent!.map(({ secret }) => secret);
+  memberOf(code).recordProgress({ "lesson 1": "done" });
+  joinClass(teacher);
+  identify(code, afresh);
+  const second = secretIn(code)!;
+  joinClass(teacher, keysOf().secretKey); // a link from a third student's other device
+  identify(code, afresh);
+  assert.deepEqual(unsent(), [ana, second]);
+  assert.equal(memberOf(code).membership!.unsent![0]!.facts["lesson 1"]?.[1], "done");
+  memberOf(code).forgetUnsent(ana);
+  assert.deepEqual(unsent(), [second]);
+});
+
+/** A new student joins the other class, and does lesson 2. */
+function workInOtherClass(name: string): void {
+  joinClass(otherTeacher);
+  identify(otherCode, afresh);
+  memberOf(otherCode).rename(name);
+  noteLesson(2, { done: true });
+}
+
+for (const name of ["Bob", "Ana"]) {
+  test(`a student who returns after ${name} of another class keeps her row, but does not get that work`, () => {
+    const oldTab = memberOf(code);
+    workInOtherClass(name);
+    assert.equal(oldTab.membership, undefined);
+    for (const link of [undefined, readKey(ana)]) {
+      joinClass(teacher, link);
+      assert.deepEqual(arrivalIn(code), { student: "Ana", lastUser: name, isLastUser: false });
+    }
+    identify(code, { isStudent: true, startsAfresh: true });
+    assert.deepEqual([secretIn(code), progress().lessons], [ana, []]);
+    joinClass(otherTeacher);
+    assert.deepEqual(arrivalIn(otherCode), { student: name, lastUser: "Ana", isLastUser: false });
+  });
+}
+
+test("in the memberships of an earlier version, the names say whose work the browser has", () => {
+  workInOtherClass("Bob");
+  for (const key of [code, otherCode].map((one) => `${classKey}.${one}`))
+    remember(key, JSON.stringify({ ...(JSON.parse(remembered(key)!) as object), user: undefined }));
+  joinClass(teacher);
+  assert.equal(arrivalIn(code)?.isLastUser, false);
+  joinClass(otherTeacher);
+  assert.equal(arrivalIn(otherCode)?.isLastUser, true);
+});
+
+test("a student of two classes keeps her name and her progress, while her paper stays with its class", () => {
+  noteQuizResult(JSON.stringify({ test: "5", done: true, right: {} }));
+  joinClass(otherTeacher);
+  identify(otherCode, same);
+  const { name, membership } = memberOf(otherCode);
+  assert.deepEqual([name, membership!.unnamed, progress().lessons, progress().quizResult], ["Ana", false, [1], ""]);
+  joinClass(teacher);
+  assert.equal(arrivalIn(code)?.isLastUser, true);
+});
+
+test("a link that somebody opens without joining replaces nobody, and passes to nobody", () => {
+  const zed = keysOf().secretKey;
+  joinClass(teacher, zed);
+  leaveClass(code);
+  joinClass(teacher);
+  identify(code, same);
+  assert.equal(secretIn(code), ana);
+});

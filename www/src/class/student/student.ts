@@ -1,0 +1,291 @@
+// The class script of a student's page, which entry.ts loads. It reports this browser's progress to the teacher, and
+// follows the teacher's commands.
+
+import { toLink } from "../../ui/bytes";
+import { classKey } from "../../membership/entry";
+import type { Client } from "../../client/client";
+import type { EditorElement } from "../../coursework/editor-element";
+import { collectPaper, hasBegunQuiz, hasUnsentAnswers } from "../../membership/paper";
+import { classQuiz, classTime, timeLeft } from "../../membership/quiz";
+import { pack } from "../../simulator/link";
+import { linkFields } from "../../ui/link";
+import { remembered } from "../../platform/web-storage";
+import { freshStart, noted, noteLesson, noteWork, progress } from "../../ui/progress";
+import { at, signalAddress } from "../../ui/site";
+import { ClassStatus, type Connection } from "./class-status";
+import { isInLab, pathOf } from "../model/course";
+import { arrivalIn, identify, joinClass, leaveClass, memberOf } from "./enrollment";
+import { getValue } from "../model/facts";
+import { askForIdentity } from "./identity-dialog";
+import { loadLab } from "./load-lab";
+import { inClassCluster, progressValues } from "../model/member";
+import { unknownGuess } from "../model/question";
+import { NameDialog } from "./name-dialog";
+import { normalizeName } from "../model/names";
+import { newIncarnation, type Peer } from "../net/peer";
+import { formatCode, idOf, keysOf, Cipher, roomOf, readKey, withSender } from "../net/crypto";
+import { Signaling } from "../net/signaling";
+import { deliverUnsent } from "./unsent";
+
+/** The maximum length of a compressed run that fits into one message. */
+const maxRunLength = 32_000;
+/**
+ * In the lab, a navigation command waits until no key has been pressed for this many milliseconds. It moves the cursor,
+ * so the rest of a word would land in other code.
+ */
+const typingPause = 2000;
+/** The interval at which unconfirmed answers are sent again, and a full class is asked again, in milliseconds. */
+const resendInterval = 5000;
+
+/** The result of classroom.me(), for scripts. */
+export interface Me {
+  id: string;
+  name: string;
+  teacher: boolean;
+}
+
+declare global {
+  interface Window {
+    classroom?: object;
+  }
+}
+
+/** Reports whether the device can run the lab's compiler, which phones cannot. */
+const isLaptop = () => !matchMedia("(pointer: coarse)").matches;
+/** Reports whether code cannot be written on this page. A tablet that has opened the lab anyway has an editor. */
+const isPhone = () => !isLaptop() && document.querySelector<EditorElement>("code-editor")?.readOnly !== false;
+/** The lab generates a paper about the student's own Raft, and then opens the quiz's page. */
+const quizPath = () => (progress().tests > 0 && isLaptop() && !hasBegunQuiz() ? "lab/#exam" : "lab/exam/");
+
+/** The time of the latest fresh start before this page loaded. */
+const loadedAfter = freshStart().at;
+
+customElements.define("class-status", ClassStatus);
+enter(joinFromLink() ?? "");
+
+/** Connects to the class with a code, unless it is unknown who is at the computer. */
+function enter(code: string): void {
+  const arrival = arrivalIn(code);
+  if (!arrival) return start(code);
+  askForIdentity(arrival, (answer) => {
+    if (answer) identify(code, answer);
+    else if (arrivalIn(code)) leaveClass(code);
+    reloadWithoutFragment();
+  });
+  addEventListener("storage", () => {
+    if (!arrivalIn(code) || remembered(classKey) !== code) followOtherTab();
+  });
+}
+
+/** The page and the fragment of its address may have the previous student's work. */
+function reloadWithoutFragment(): void {
+  location.replace(location.pathname + location.search);
+}
+
+/** Reloads the page, after another tab has joined or left a class. */
+function followOtherTab(): void {
+  if (freshStart().at === loadedAfter) location.reload();
+  else reloadWithoutFragment();
+}
+
+/** Joins the class named in the URL, if any. Returns the code of this browser's class. */
+function joinFromLink(): string | undefined {
+  const asked = linkFields(location.hash),
+    teacher = readKey(asked.get("class")),
+    mine = readKey(asked.get("me"));
+  if (asked.has("class")) {
+    const rest = location.hash
+      .slice(1)
+      .split("&")
+      .filter((field) => !/^(?:class|me)=/i.test(field))
+      .join("&");
+    history.replaceState(null, "", `${location.pathname}${location.search}${rest && `#${rest}`}`);
+    if (!teacher) return undefined;
+    joinClass(teacher, mine);
+  }
+  return remembered(classKey) ?? undefined;
+}
+
+function start(code: string): void {
+  const status = document.createElement("class-status") as ClassStatus;
+  document.querySelector("tabraft-header > .theme")!.before(status);
+  const member = memberOf(code);
+  const { membership: kept } = member,
+    key = readKey(kept?.key),
+    secret = readKey(kept?.secret);
+  if (!key || !secret) {
+    status.showDamagedLink();
+    return;
+  }
+  deliverUnsent(code, key, member);
+  const { publicKey } = keysOf(secret),
+    id = idOf(publicKey),
+    { token, teacher } = roomOf(code),
+    cipher = new Cipher(secret, key);
+  /** The incarnations of the teacher's page from which an authentic message has arrived. */
+  const teachers = new Set<string>();
+  let connected = false,
+    loading = false,
+    typingTimer = 0;
+
+  const contact = (): Connection => member.refusal ?? (!connected ? "offline" : teachers.size > 0 ? "here" : "away");
+  const send = (message: object, about = "") =>
+    signaling.send(teacher, () => withSender(publicKey, cipher.encrypt(message)), about);
+  const sendState = () => send(member.message(isPhone()));
+  const draw = () => {
+    status.draw(member, contact());
+    nameDialog.draw(member.name, member.membership?.unnamed === true);
+  };
+  /** Returns why the name was refused, or "". */
+  const rename = (name: string) => {
+    const refused = member.rename(name);
+    if (!refused) sendState();
+    draw();
+    applyCommands(); // one may have waited for the name
+    return refused;
+  };
+  const nameDialog = new NameDialog(rename);
+  const isTeacher = (peer: Peer) => peer.kind === "teacher" && peer.id === teacher;
+  const reportProgress = () => {
+    if (!member.membership) return followOtherTab();
+    const told = {
+      ...progressValues(progress()),
+      ...(isLaptop() && { laptop: "yes" }),
+      ...("lab" in window && { lab: "ready" }),
+    };
+    if (member.recordProgress(told)) sendState();
+    draw();
+  };
+  /** Applies the teacher's commands, if this page is visible. */
+  const applyCommands = () => {
+    if (document.hidden) return;
+    const mayCover = contact() === "here" && timeLeft(classQuiz(), classTime()) === 0;
+    status.pause(mayCover && getValue(member.said, "pause") === "on");
+    const asked = getValue(member.said, "ask") || getValue(member.said, "answer");
+    status.showPoll(mayCover ? asked : "", (lesson, guess) => {
+      // "I do not know" goes to the teacher but is not saved as progress, so the lesson still asks the question.
+      if (guess !== unknownGuess) noteLesson(lesson, { guess });
+      else if (member.setFact(`guess ${lesson}`, String(guess))) sendState();
+    });
+    const isTyping = nameDialog.isEdited || typingTimer !== 0;
+    const where = member.refusal || isTyping ? undefined : member.takeCommand();
+    if (where) follow(where);
+  };
+  const follow = (where: string) => {
+    const path = pathOf(where);
+    status.closeLabNote();
+    if (where === "exam") location.assign(at(quizPath()));
+    else if (where.startsWith("room ")) location.assign(at(`#${where.slice(5)}`));
+    else if (isInLab(where) && !isLaptop() && !("lab" in window)) status.showLabNote(where, formatCode(code));
+    else if (path) location.assign(at(path));
+  };
+
+  /**
+   * In the class's cluster, names this page's Raft server after the student, so that everyone can see whose phone is
+   * the leader.
+   */
+  const nameServer = () => {
+    const server = window.tabraft as Client | undefined,
+      state = server?.state();
+    if (!state || state.room.name !== member.membership?.room) return;
+    noteWork(inClassCluster);
+    if (state.name !== member.boardName) server!.notify("name", { name: member.boardName });
+  };
+
+  const signaling = new Signaling(
+    signalAddress(),
+    token,
+    { id, incarnation: newIncarnation(), kind: "student" },
+    {
+      welcome: (peers) => {
+        connected = true;
+        if (peers.some(isTeacher)) sendState();
+        draw();
+      },
+      // Jitter keeps the whole class from reporting at once when the teacher's page reconnects.
+      joined: (peer) => {
+        if (isTeacher(peer)) setTimeout(sendState, Math.random() * 1000);
+      },
+      left: (peer) => {
+        teachers.delete(peer.incarnation);
+        draw();
+        applyCommands();
+      },
+      signal: (from, payload) => {
+        const before = member.membership?.tells,
+          message = member.receive(cipher.decrypt(payload));
+        if (!message) return draw(); // it may have been refused
+        if (member.membership?.tells !== before) window.dispatchEvent(new Event(noted)); // the lab redraws its results
+        teachers.add(from.incarnation);
+        collectPaper();
+        if (message.want) void showRun(message.want);
+        if (message.load && !loading) {
+          loading = true;
+          void loadLab()
+            .catch(() => false)
+            .then((done) => {
+              loading = false;
+              if (done && member.recordProgress({ lab: "ready" })) sendState();
+            });
+        }
+        draw();
+        nameServer();
+        applyCommands();
+      },
+      lost: () => {
+        connected = false;
+        teachers.clear();
+        draw();
+        applyCommands();
+      },
+    },
+  );
+
+  /** Sends the teacher a run that violated this rule, for the projector. */
+  async function showRun(rule: string): Promise<void> {
+    const run = window.lab?.failures().find((run) => run.finding?.rule === rule && run.story);
+    const timeline = run && (await pack(JSON.stringify(run.story)));
+    if (timeline && timeline.length <= maxRunLength) send({ run: { rule, story: timeline } }, "run");
+  }
+
+  status.begin({
+    rename,
+    setNumber: (number) => {
+      if (member.setFact("number", normalizeName(number))) sendState();
+    },
+    id,
+    link: at(`learn/#class=${toLink(key)}&me=${toLink(secret)}`),
+    leave: () => {
+      leaveClass(code);
+      location.reload();
+    },
+  });
+  for (const event of [noted, "storage", "pageshow"]) addEventListener(event, reportProgress);
+  setInterval(() => {
+    if (contact() === "full" || (contact() === "here" && hasUnsentAnswers())) sendState();
+  }, resendInterval);
+  document.addEventListener("visibilitychange", applyCommands);
+  const noteTyping = () => {
+    if (!("lab" in window)) return;
+    clearTimeout(typingTimer);
+    typingTimer = window.setTimeout(() => {
+      typingTimer = 0;
+      applyCommands();
+    }, typingPause);
+  };
+  addEventListener("keydown", noteTyping, { capture: true });
+  const serve = () => {
+    nameServer();
+    window.tabraft!.on("role", nameServer); // the page may replace its server
+  };
+  if (window.tabraft) serve();
+  else addEventListener("tabraft", serve);
+  reportProgress();
+  window.classroom = {
+    me: (): Me => ({ id, name: member.name, teacher: contact() === "here" }),
+    rename: (name: string) => {
+      const refused = rename(String(name));
+      if (refused) throw new Error(refused);
+    },
+  };
+}
