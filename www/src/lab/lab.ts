@@ -31,6 +31,7 @@ import { Sandbox } from "./run/sandbox";
 import { joinPrograms } from "./compile/whole-program";
 import { readGaps, writeArchive } from "./workspace/work";
 import type { Lab } from "../coursework/protocol";
+import { metaElements, metaUrl } from "../platform/meta";
 
 /** An exam about the student's own Raft needs at least this many questions, generated within the timeout. */
 const minOwnQuestions = 6;
@@ -97,18 +98,15 @@ async function loadLanguage(reader: Reader): Promise<LanguageProgram> {
   return { script, program, outlines };
 }
 
-/** Returns the meta element of index.html that holds an asset's URL. */
-function assetMeta(name: string): HTMLMetaElement {
-  return document.querySelector<HTMLMetaElement>(`meta[name="lab-${name}"]`)!;
-}
+/** Returns the URL of an asset that index.html lists. */
 function assetUrl(name: string): string {
-  return new URL(assetMeta(name).content, location.href).href;
+  return metaUrl(`lab-${name}`);
 }
 async function fetchBytes(name: string): Promise<ArrayBuffer> {
   return (await fetch(assetUrl(name))).arrayBuffer();
 }
 function sizedAsset(name: string): SizedAsset {
-  return { address: assetUrl(name), size: Number(assetMeta(name).dataset["bytes"]) };
+  return { address: assetUrl(name), size: Number(metaElements(`lab-${name}`)[0]!.dataset["bytes"]) };
 }
 
 /** Removes fields from the URL fragment, so that a reload does not undo what the student has done since. */

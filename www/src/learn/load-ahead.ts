@@ -1,6 +1,7 @@
 // Prefetches the lab's compiler (11 MB) during the lessons, for users who are likely to need it.
 
 import { inClass } from "../membership/entry";
+import { metaElements } from "../platform/meta";
 
 /** After this many lessons a user will probably go on to /lab/. */
 const minLessonsDone = 3;
@@ -26,7 +27,7 @@ export function loadAhead(lessonsDone: number): void {
   )
     return;
   begun = true;
-  for (const { content } of document.querySelectorAll<HTMLMetaElement>("meta[name=ahead]")) {
+  for (const { content } of metaElements("ahead")) {
     document.body.append(Object.assign(document.createElement("link"), { rel: "prefetch", href: content }));
   }
 }

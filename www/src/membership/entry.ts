@@ -5,6 +5,7 @@ import { h } from "../ui/dom";
 import { linkFields } from "../ui/link";
 import { remembered, rememberedAs } from "../platform/web-storage";
 import type { Membership } from "./state";
+import { metaElements } from "../platform/meta";
 
 /** The localStorage key of the current class code. Each Membership is stored under `${classKey}.${code}`. */
 export const classKey = "tabraft.class";
@@ -29,7 +30,7 @@ export function loadClassScript(): void {
   addEventListener("hashchange", () => {
     if (isInvited()) location.reload();
   }); // a link that was pasted into an open page
-  const part = document.querySelector<HTMLMetaElement>('meta[name="tabraft-class"]');
+  const [part] = metaElements("tabraft-class");
   if (part && inClass())
     document.head.append(
       h("link", { rel: "stylesheet", href: part.dataset["sheet"]! }),

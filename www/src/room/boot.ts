@@ -7,6 +7,7 @@ import { signalAddress } from "../ui/site";
 import { loadProgram, loadScript, scriptOf } from "../platform/program";
 import { start } from "../client/tabraft";
 import { bytes } from "../ui/labels";
+import { metaElements, metaUrl } from "../platform/meta";
 
 /** The callbacks through which boot reports progress and failure to the page. */
 export interface BootReport {
@@ -49,9 +50,8 @@ export async function boot(report: BootReport): Promise<void> {
     );
     return;
   }
-  const meta = (name: string) => document.querySelector<HTMLMetaElement>(`meta[name="tabraft-${name}"]`)!;
-  const address = (name: string) => new URL(meta(name).content, location.href).href;
-  const size = Number(meta("wasm").dataset["bytes"]); // the size after decompression
+  const address = (name: string) => metaUrl(`tabraft-${name}`);
+  const size = Number(metaElements("tabraft-wasm")[0]!.dataset["bytes"]); // the size after decompression
   const page = {
     signal: signalAddress(),
     storage: "tabraft",

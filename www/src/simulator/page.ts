@@ -8,6 +8,7 @@ import { openStage, type Opened, type Stage } from "./stage";
 import { StageControls } from "./stage-controls";
 import { StageHistory } from "./stage-history";
 import { StageScene } from "./stage-scene";
+import { meta } from "../platform/meta";
 
 declare global {
   /** The simulator is exposed on window for user scripts and tests. */
@@ -37,7 +38,6 @@ export async function startPage(kept?: (lesson: number) => string | undefined): 
   customElements.define("stage-scene", StageScene);
   customElements.define("stage-controls", StageControls);
   customElements.define("stage-history", StageHistory);
-  const meta = (name: string) => element<HTMLMetaElement>(`meta[name="${name}"]`).content;
   const scene = element<StageScene>("stage-scene");
   if (location.hash === "") scene.expect();
   const stage = await openStage({

@@ -2,6 +2,7 @@
 // localhost.
 
 import { at } from "./site";
+import { meta } from "../platform/meta";
 
 /** A request to the service worker to store a page. `head` is the HTML that names the files of the running version. */
 export interface StoreRequest {
@@ -22,7 +23,7 @@ export async function storeForOffline(): Promise<void> {
   try {
     const { quota = Infinity, usage = 0 } = (await navigator.storage.estimate?.()) ?? {};
     if (quota - usage < minFreeBytes) return;
-    const script = document.querySelector<HTMLMetaElement>('meta[name="service-worker"]')!.content;
+    const script = meta("service-worker");
     const { installing, waiting, active } = await navigator.serviceWorker.register(script);
     const request: StoreRequest = { page: location.href, head: document.head.innerHTML };
     (installing ?? waiting ?? active)?.postMessage(request);

@@ -1,6 +1,6 @@
 // The site's URLs, from head.html. The site may be at the root of a host or below a path, and may be static.
 
-const meta = (name: string) => document.querySelector<HTMLMetaElement>(`meta[name="${name}"]`)!.content;
+import { meta } from "../platform/meta";
 
 /** Returns the address of a page of this site: at("lab/status"), or at("") for the front page. */
 export function at(path: string): string {

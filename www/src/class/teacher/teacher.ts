@@ -37,6 +37,7 @@ import { QuizPanel } from "./quiz-panel";
 import { formCluster } from "./cluster";
 import { courseOf } from "../model/course";
 import { projectorChannel, type ToProjector, type ToTeacher } from "../projector/projector-channel";
+import { metaElements, metaUrl } from "../../platform/meta";
 
 /** The redraw interval that keeps relative times ("3 min") current, in milliseconds. */
 const redrawInterval = 5000;
@@ -53,12 +54,14 @@ applyTheme();
 customElements.define("tabraft-header", PageHeader);
 customElements.define("class-board", ClassBoard);
 
-const meta = (name: string) =>
-  new URL(document.querySelector<HTMLMetaElement>(`meta[name="${name}"]`)!.content, location.href).href;
 const room = new Classroom(storedClass(chosenCode()) ?? newClass()),
   channel = projectorChannel(room.code);
 chooseClass(room.code);
-const stage = openStage({ worker: meta("stage-worker"), exec: meta("stage-exec"), program: meta("stage-program") });
+const stage = openStage({
+  worker: metaUrl("stage-worker"),
+  exec: metaUrl("stage-exec"),
+  program: metaUrl("stage-program"),
+});
 const activities = new Activities(room, stage);
 const board = document.createElement("class-board") as ClassBoard;
 const notice = h("p", { class: "outcome", role: "status" });
@@ -209,8 +212,8 @@ activities.movedOn.on(withdrawRun);
 setInterval(draw, redrawInterval);
 
 async function begin(): Promise<void> {
-  const isLabBuilt = document.querySelector("meta[name=lab-about]");
-  const lab = isLabBuilt ? ((await (await fetch(meta("lab-about"))).json()) as Lab) : undefined;
+  const isLabBuilt = metaElements("lab-about").length > 0;
+  const lab = isLabBuilt ? ((await (await fetch(metaUrl("lab-about"))).json()) as Lab) : undefined;
   const { lessons, numbers } = await stage;
   const titles = lessons.map((title, i) => ({ number: numbers[i]!, title }));
   activities.course = courseOf(titles, lab);

@@ -16,6 +16,7 @@ import { applyTheme } from "../../ui/theme";
 import { addPracticeTabs } from "../practice";
 import { splitSentence } from "../results/verdict";
 import type { Finding } from "../../coursework/protocol";
+import { meta } from "../../platform/meta";
 
 /** The JSON of mutants.Puzzle. The last event of the timeline is the violation. */
 interface Puzzle {
@@ -51,7 +52,7 @@ customElements.define("tabraft-header", PageHeader);
 addPracticeTabs("bugs");
 
 async function main(): Promise<void> {
-  const address = document.querySelector<HTMLMetaElement>("meta[name=bugs]")!.content;
+  const address = meta("bugs");
   const puzzles = (await (await fetch(address)).json()) as Puzzle[];
   const solved = new Set<number>(rememberedAs<number[]>(storageKey, []));
   const links = puzzles.map((_, i) =>

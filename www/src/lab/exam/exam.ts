@@ -31,6 +31,7 @@ import { printable, type Sheet } from "./print";
 import { liveQuiz } from "../../membership/quiz";
 import { choose, chooseForSeat, maxPool, runNumbers, shuffled } from "./questions";
 import { QuizStatus } from "./quiz-status";
+import { meta } from "../../platform/meta";
 
 applyTheme();
 customElements.define("tabraft-header", PageHeader);
@@ -291,8 +292,8 @@ class PaperPage {
 
 /** Returns a paper about runs of the reference Raft. */
 async function referencePaper(): Promise<Paper> {
-  const { content } = document.querySelector<HTMLMetaElement>("meta[name=exam]")!;
-  const pool = readQuestions(await (await fetch(content)).json(), maxPool);
+  const address = meta("exam");
+  const pool = readQuestions(await (await fetch(address)).json(), maxPool);
   const quiz = liveQuiz();
   const questions = quiz ? chooseForSeat(pool, membership().seat ?? 0, quiz) : choose(pool, Math.random);
   const paper = newPaper(

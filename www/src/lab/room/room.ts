@@ -20,13 +20,13 @@ import { awaitProgram, programFor, storedPrograms, storeProgram } from "./handov
 import { RoomModel } from "./model";
 import { drawRoom } from "./page";
 import { RoomServer, SharedProgram } from "./server";
+import { metaUrl } from "../../platform/meta";
 
 leaveFrames();
 applyTheme();
 
-const meta = (name: string) =>
-  new URL(document.querySelector<HTMLMetaElement>(`meta[name="lab-${name}"]`)!.content, location.href).href;
-const scripts = Promise.all(["seeded", "exec", "suite"].map(async (name) => (await fetch(meta(name))).text()));
+const assetUrl = (name: string) => metaUrl(`lab-${name}`);
+const scripts = Promise.all(["seeded", "exec", "suite"].map(async (name) => (await fetch(assetUrl(name))).text()));
 
 // The fields of the address: "new" creates a room, "wait" expects a program from the editor, "shards" runs the
 // reference sharded service, "all" makes this tab the host, and "server=2" asks for S2. For "after" and "like", see
@@ -191,7 +191,7 @@ async function enter({ link, ended }: RoomState): Promise<void> {
 
 /** Returns the packed program of the reference sharded service. */
 async function loadDemo(): Promise<Uint8Array<ArrayBuffer>> {
-  const load = async (name: string) => (await fetch(meta(name))).arrayBuffer();
+  const load = async (name: string) => (await fetch(assetUrl(name))).arrayBuffer();
   const [base, added] = await Promise.all(["base", "shards"].map(load));
   return deflate(joinPrograms(base!, added!).buffer);
 }
@@ -214,7 +214,10 @@ window.room = {
 };
 
 async function boot(): Promise<void> {
-  parts = { script: await loadScript(meta("exec"), meta("worker")), program: await loadProgram(meta("room")) };
+  parts = {
+    script: await loadScript(assetUrl("exec"), assetUrl("worker")),
+    program: await loadProgram(assetUrl("room")),
+  };
   connection = connect(Number(/&server=(\d)\b/.exec(location.hash)?.[1] ?? -1), false, handle);
   window.addEventListener("pageshow", ({ persisted }) => {
     if (persisted) location.reload();

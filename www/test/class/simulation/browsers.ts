@@ -26,7 +26,7 @@ export class Page extends EventTarget {
     hidden: false,
     createElement: newElement,
     // The models look up only the address of the signaling server.
-    querySelector: () => ({ content: "signal" }),
+    querySelectorAll: () => [{ content: "signal" }],
   });
   readonly setTimeout = setTimeout;
   isOpen = true;
