@@ -2,6 +2,7 @@ import js from "@eslint/js";
 import { defineConfig, globalIgnores } from "eslint/config";
 import globals from "globals";
 import { configs } from "typescript-eslint";
+import { separatePages } from "./eslint.imports.js";
 
 export default defineConfig(
   globalIgnores(["dist", "e2e/traces", "vendor/*.mjs"]),
@@ -17,9 +18,9 @@ export default defineConfig(
     rules: { "no-restricted-globals": ["error", "Buffer", "global", "process", "setImmediate"] },
   },
   {
-    // The quiz's page imports the class, so the class must not import that page.
-    files: ["src/class/**/*.ts"],
-    rules: { "no-restricted-imports": ["error", { patterns: ["**/lab/exam/*"] }] },
+    files: ["src/**/*.ts"],
+    plugins: { tabraft: { rules: { "separate-pages": separatePages } } },
+    rules: { "tabraft/separate-pages": "error" },
   },
   {
     files: ["**/*.{js,mjs,jsx}"],
