@@ -10,19 +10,6 @@ import (
 	"tabraft/wasm/internal/browser"
 )
 
-// An answer is the JSON that www/src/lab/workspace/reader.ts receives.
-type answer struct {
-	Files   []file   `json:"files"`
-	Whole   bool     `json:"whole"`
-	Notes   []string `json:"notes"`
-	Problem string   `json:"problem"`
-}
-
-type file struct {
-	Name string `json:"name"`
-	Text string `json:"text"`
-}
-
 func main() {
 	if host := js.Global().Get("labLanguage"); host.Truthy() {
 		serveLanguage(host)

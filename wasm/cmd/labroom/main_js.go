@@ -210,14 +210,7 @@ func (t *tab) handlePage(message js.Value) {
 
 // state returns the room's View and this tab's connection status, as JSON.
 func (t *tab) state() string {
-	out := struct {
-		View
-		Room      string `json:"room"`
-		Link      string `json:"link"`
-		Signaling bool   `json:"signaling"`
-		Beyond    bool   `json:"beyond"`
-		Ended     string `json:"ended"`
-	}{View: View{Me: -1}, Room: t.name, Link: t.link}
+	out := State{View: View{Me: -1}, Room: t.name, Link: t.link}
 	if t.room != nil {
 		out.View = t.room.View()
 		others := t.mesh.Status()

@@ -10,7 +10,7 @@ import (
 
 // A View is the state of the room as one seat sees it.
 type View struct {
-	Me    int    `json:"me"`
+	Me    int    `json:"me"` // this tab's seat, or -1 if it has none
 	Seats []Seat `json:"seats"`
 	// Arrived is the progress of a program's download, from 0 to 1.
 	Arrived float64 `json:"arrived"`
@@ -18,6 +18,18 @@ type View struct {
 	Cuts [][2]int `json:"cuts"`
 	// Problem describes a safety violation: servers that applied different commands, or two leaders in one term.
 	Problem string `json:"problem"`
+}
+
+// A State is what the page gets: the View, and this tab's connection status.
+type State struct {
+	View
+	Room      string `json:"room"`
+	Link      string `json:"link"`
+	Signaling bool   `json:"signaling"`
+	// Beyond is set if a tab of another browser is in the room, but one of the two browsers has no WebRTC.
+	Beyond bool `json:"beyond"`
+	// Ended is the reason why this tab has left the room. It is empty if the tab has not left.
+	Ended string `json:"ended"`
 }
 
 // A Seat is the last known state of one server.

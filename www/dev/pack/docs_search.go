@@ -16,7 +16,7 @@ import (
 // searchIndex is the text of the manual by section, which www/src/manual/search.ts loads on first use.
 type searchIndex manual
 
-// indexedSection is the type Section of www/src/manual/ranking.ts.
+// indexedSection is one section in the searchIndex.
 type indexedSection struct {
 	Page    string `json:"page"`
 	Heading string `json:"heading"`

@@ -9,7 +9,7 @@
 // Students delete and copy those comments, and write their answers above them. So the starter files say which gaps
 // there are, and a gap without its comment is its whole function.
 
-import type { Code } from "../pictures/recording";
+import type { Code } from "../pictures/recording-json";
 import { folderOf, type SourceFile } from "./source";
 
 const comment = /\/\/ GAP (\d+): (.+?)(?: ---|\. Then run (\w+)\.)/;

@@ -1,6 +1,6 @@
 // The outcome of one run of a test of the lab.
 
-import type { Code } from "../pictures/recording";
+import type { Code } from "../pictures/recording-json";
 import type { Timeline } from "../pictures/timeline";
 import type { Declaration, Failure, Finding, NotYet, TestResult } from "./protocol";
 

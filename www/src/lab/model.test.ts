@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
 
-import type { Code } from "../pictures/recording";
+import type { Code } from "../pictures/recording-json";
 import { servePlan } from "../membership/disclosure";
 import type { Precompiled } from "./compile/builds";
 import { activityOf, failureOf } from "./gaps/progress";
@@ -1050,7 +1050,16 @@ test("the debugger never starts in a gap that the student has not reached", () =
   const [first, second] = given.map(({ name }) => ({ file: name, line: 5, func: "" }));
   const startOf = (...codes: Code[]) => {
     const chain = codes.map((code) => ({ at: 0, server: "S0", text: "", code }));
-    debug.stepper.load({ code: codes[0]!, chain, sites: [], variables: [], writes: [] });
+    debug.stepper.load({
+      code: codes[0]!,
+      chain,
+      end: 0,
+      sites: [],
+      lines: [],
+      operands: [],
+      variables: [],
+      writes: [],
+    });
     return debug.stepper.start.code;
   };
   assert.equal(startOf(first!, second!), first);

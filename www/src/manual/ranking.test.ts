@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { excerpt, patternsOf, rank, type Section } from "./ranking";
+import { excerpt, patternsOf, rank } from "./ranking";
+import type { Section } from "./section-json";
 
 const sections: Section[] = [
   { page: "Go guide", heading: "Reads", address: "reads", text: "A linearizable read. See also the backup." },

@@ -1,12 +1,6 @@
 // Finds and ranks the sections of the manual that match a query.
 
-/** A section of the search index, which www/dev/pack/docs_search.go writes. */
-export interface Section {
-  page: string;
-  heading: string;
-  address: string;
-  text: string;
-}
+import type { Section } from "./section-json";
 
 const stopWords = new Set("a an and are can do does for how i in is it my of on the to what when with".split(" "));
 

@@ -2,7 +2,8 @@
 
 import { h, onKey } from "../ui/dom";
 import { onShortcut } from "../ui/shortcuts";
-import { excerpt, patternsOf, rank, type Section } from "./ranking";
+import { excerpt, patternsOf, rank } from "./ranking";
+import type { Section } from "./section-json";
 
 const maxResults = 10;
 

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { remember } from "../platform/web-storage";
-import { readQuestions, resultOf, storedPaper, type Question } from "./paper";
+import { readQuestions, resultOf, storedPaper } from "./paper";
+import type { Question } from "./question-json";
 import { readQuiz } from "./quiz";
 import { readResult } from "./result";
 

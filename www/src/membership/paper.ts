@@ -6,20 +6,9 @@ import { membership } from "./entry";
 import { papersOf } from "./record";
 import { forget, remember, remembered } from "../platform/web-storage";
 import { forgetQuizResult, noteQuizResult, progress } from "../ui/progress";
-import type { Timeline } from "../pictures/timeline";
 import { classQuiz, classTime, hasEnded, liveQuiz, timeLeft } from "./quiz";
 import { countAnswers, readResult, type Result } from "./result";
-
-/** The JSON of exam.Question in raft/lab/harness/exam. */
-export interface Question {
-  kind: string;
-  story: Timeline;
-  text: string;
-  choices: string[];
-  right: number;
-  why: string;
-  own?: boolean;
-}
+import type { Question } from "./question-json";
 
 export interface Paper {
   /** The start time of the quiz, which identifies it, or "" for practice. The name of this field is stored. */

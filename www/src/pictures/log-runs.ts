@@ -2,7 +2,7 @@
 // logs of any length fit, and line up.
 
 import { button, h } from "../ui/dom";
-import type { Write } from "./recording";
+import type { Write } from "./recording-json";
 import { momentOf, tintOf, type Timeline } from "./timeline";
 
 /** The number of columns that are not merged. */

@@ -5,7 +5,8 @@
 // Read this file first. trace.ts is the sequence diagram of the lessons and the debugger, ring.ts the circle of
 // servers, and logs.ts and state-table.ts show the servers' state.
 
-import type { Ran, Recording } from "./recording";
+import type { Ran } from "./recording";
+import type { Recording } from "./recording-json";
 
 /** Role of a server. A stopped server keeps the role that it had. */
 export type Role = "follower" | "precandidate" | "candidate" | "leader" | "learner";

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Election, State } from "../client/api";
-import { LastElection, refreshed, type ElectionEvent, type ElectionRecord } from "./election";
+import { LastElection, refreshed } from "./election";
+import type { ElectionEvent, ElectionRecord } from "./election-json";
 
 interface Case {
   election?: Partial<Election>;

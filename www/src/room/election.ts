@@ -2,28 +2,7 @@
 
 import type { Election, State } from "../client/api";
 import { duration, formatList, nameOf } from "../ui/labels";
-
-/** view.ElectionRecord in wasm/tab/view/election.go, which describes the fields. */
-export interface ElectionRecord {
-  term: number;
-  servers: { id: string; name: string; voter: boolean; connected: boolean; cut: boolean }[];
-  events: ElectionEvent[];
-  omitted: number;
-}
-
-export interface ElectionEvent {
-  atMs: number;
-  kind: "sent" | "received" | "closed" | "opened";
-  type: string;
-  peer: string;
-  term: number;
-  rejected: boolean;
-  entries: number;
-  lost: boolean;
-  ownRole: "follower" | "precandidate" | "candidate" | "leader";
-  ownTerm: number;
-  repeats: number;
-}
+import type { ElectionEvent, ElectionRecord } from "./election-json";
 
 export interface ElectionSummary {
   headline: string;

@@ -21,7 +21,7 @@ func TestPageTypesAreCurrent(t *testing.T) {
 		Path: "coursework/protocol.ts",
 		Header: `// The JSON of lab.json and of the test program's requests and events. The Go types document the fields.
 
-import type { Code } from "../pictures/recording";
+import type { Code } from "../pictures/recording-json";
 import type { Timeline } from "../pictures/timeline";
 import type { Step } from "../membership/disclosure";
 `,

@@ -7,7 +7,7 @@ import { stateTable } from "../../pictures/state-table";
 import { messageFields } from "../../pictures/step-text";
 import { stepsOf } from "../../pictures/step-grouping";
 import { laneName, stepAt, type Step } from "../../pictures/steps";
-import { seconds, type Timeline, type Violation } from "../../pictures/timeline";
+import { seconds, type Violation } from "../../pictures/timeline";
 import { legend, Trace } from "../../pictures/trace";
 import type { Track } from "../../pictures/trace-rows";
 import { remember, rememberedAs } from "../../platform/web-storage";
@@ -15,29 +15,8 @@ import { storeForOffline } from "../../ui/offline";
 import { applyTheme } from "../../ui/theme";
 import { addPracticeTabs } from "../practice";
 import { splitSentence } from "../results/verdict";
-import type { Finding } from "../../coursework/protocol";
 import { meta } from "../../platform/meta";
-
-/** The JSON of mutants.Puzzle. The last event of the timeline is the violation. */
-interface Puzzle {
-  test: string;
-  story: Timeline;
-  finding: Finding;
-  belief: string;
-  code: BuggyFunction;
-}
-
-/**
- * The source lines of a function with a bug. The lines from `from` up to, but not including, `to` are wrong, and
- * `right` is their correction. An empty range means that lines are missing at that position.
- */
-interface BuggyFunction {
-  file: string;
-  lines: string[];
-  from: number;
-  to: number;
-  right: string[];
-}
+import type { Puzzle } from "./puzzle-json";
 
 const storageKey = "tabraft.bugs";
 /** The number of candidate steps that are shown unfolded. The reader must pick the faulty step among them. */

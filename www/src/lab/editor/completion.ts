@@ -2,7 +2,8 @@
 
 import * as cm from "../../../vendor/codemirror.mjs";
 import { placeOfImport } from "./imports";
-import type { Completion, Language } from "./language";
+import type { Language } from "./language";
+import type { Completion } from "./language-json";
 import { documentation } from "./tooltips";
 
 /** Matches the name before the cursor, which may be empty. */

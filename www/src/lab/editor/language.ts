@@ -4,36 +4,27 @@
 import { Requests } from "../../platform/requests";
 import { Emitter } from "../../ui/emitter";
 import type { Declaration, Field } from "../../coursework/protocol";
-import type { Rewritten } from "../races/race-check";
-import type { Files, Position } from "./files";
-
-export interface Completion {
-  name: string;
-  kind: string;
-  type?: string;
-  doc?: string;
-  rank: number;
-  key?: boolean;
-  import?: string;
-}
-
-export interface Signature {
-  name: string;
-  parameters: string[];
-  results: string;
-  doc: string;
-  active: number;
-}
+import type { Files } from "./files";
+import type {
+  Completion,
+  Correction,
+  Described,
+  Formatted,
+  Place,
+  Renamed,
+  Rewritten,
+  Signature,
+} from "./language-json";
 
 /** The answer to each kind of request. */
 interface Answers {
   complete: Completion[];
-  describe: { declaration: string; doc: string; position?: Position };
+  describe: Described;
   signature: Signature;
-  correct: { replacement: string; result: string };
-  references: Required<Pick<Position, "file" | "line" | "column">>[];
-  rename: { files?: Record<string, string>; error?: string };
-  format: { text: string; missing?: string[]; error?: string };
+  correct: Correction;
+  references: Place[];
+  rename: Renamed;
+  format: Formatted;
 }
 
 /**

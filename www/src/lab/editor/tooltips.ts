@@ -3,7 +3,8 @@
 import * as cm from "../../../vendor/codemirror.mjs";
 import { h } from "../../ui/dom";
 import { withMacKeys } from "./keys";
-import type { Language, Signature } from "./language";
+import type { Language } from "./language";
+import type { Signature } from "./language-json";
 
 /** Renders a doc comment. Paragraphs are rewrapped, but indented lines, such as examples, are preserved. */
 export function documentation(text: string): HTMLElement {

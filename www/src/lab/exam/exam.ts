@@ -27,7 +27,8 @@ import {
   readQuestions,
   type Paper,
 } from "../../membership/paper";
-import { printable, type Sheet } from "./print";
+import { printable } from "./print";
+import type { Sheet } from "./sheet-json";
 import { liveQuiz } from "../../membership/quiz";
 import { choose, chooseForSeat, maxPool, runNumbers, shuffled } from "./questions";
 import { QuizStatus } from "./quiz-status";

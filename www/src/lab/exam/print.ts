@@ -3,12 +3,7 @@
 import { h } from "../../ui/dom";
 import { momentOf, type Timeline } from "../../pictures/timeline";
 import { sentences } from "../../pictures/words";
-import type { Question } from "../../membership/paper";
-
-export interface Sheet {
-  name: string;
-  questions: Question[];
-}
+import type { Sheet } from "./sheet-json";
 
 /** The number of events listed before each question. */
 const maxEvents = 14;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Question } from "../../membership/paper";
+import type { Question } from "../../membership/question-json";
 import { choose, chooseForSeat, runNumbers, shuffled } from "./questions";
 
 const timeline = { servers: [], events: [], end: 0 };

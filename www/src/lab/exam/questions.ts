@@ -1,6 +1,6 @@
 // Chooses the questions of a paper from a pool.
 
-import type { Question } from "../../membership/paper";
+import type { Question } from "../../membership/question-json";
 import type { Quiz } from "../../membership/quiz";
 
 /** The largest number of questions to choose from. */

@@ -6,7 +6,7 @@ import { Emitter } from "../../ui/emitter";
 import type { Builds } from "../compile/builds";
 import type { Files } from "../editor/files";
 import type { SourceFile } from "../../coursework/source";
-import type { Code } from "../../pictures/recording";
+import type { Code } from "../../pictures/recording-json";
 import type { Program } from "../run/program";
 import type { Runs } from "../run/runs";
 import type { BrokenRule } from "../../coursework/gap-list";

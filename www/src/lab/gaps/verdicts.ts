@@ -4,7 +4,7 @@
 // statement for an earlier gap. So a gap that passes is always ticked, while one that fails gives a verdict only if the
 // student has begun it.
 
-import type { Code } from "../../pictures/recording";
+import type { Code } from "../../pictures/recording-json";
 import type { Answers, Help, Row } from "../../coursework/protocol";
 import type { Crash, GapAnswers } from "../run/program";
 import type { Gap, GapList } from "../../coursework/gap-list";

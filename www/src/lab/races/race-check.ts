@@ -12,12 +12,7 @@ import type { Race } from "../../coursework/protocol";
 import type { RaceRun } from "../run/program";
 import type { Runs } from "../run/runs";
 import type { TestRuns } from "../run/test-runs";
-
-/** The student's files with the detector's calls in them, or the reason why it cannot follow the code. */
-export interface Rewritten {
-  files?: Record<string, string>;
-  unchecked?: string;
-}
+import type { Rewritten } from "../editor/language-json";
 
 /** A run with the detector. */
 interface Check {

@@ -7,65 +7,8 @@ import { Trace } from "../../pictures/trace";
 import { count } from "../../ui/labels";
 import { analyze } from "../../coursework/evidence";
 import { sentences } from "../results/verdict";
-import type { Finding } from "../../coursework/protocol";
-
-/** The JSON of grade.Report in raft/lab/tool/grade. */
-interface Report {
-  title: string;
-  mistakes?: { rule: string; people: number }[];
-  people: Scorecard[];
-  pages?: string[];
-  rows?: { remark: string; beyond: string }[];
-  closed?: string;
-  students?: string;
-}
-interface Scorecard {
-  name: string;
-  id?: string;
-  why?: string;
-  decide?: string;
-  source?: string;
-  note?: string;
-  unused?: string[];
-  points: number;
-  of: number;
-  ours?: number;
-  races?: string;
-  tests: Test[] | null;
-  lines?: Record<string, string>;
-  link?: string;
-}
-interface Test {
-  test: string;
-  title: string;
-  runs: number;
-  passed: number;
-  points: number;
-  of: number;
-  failure?: Run;
-  beyond?: Run;
-  blame?: { text: string };
-  withoutDelays?: { note?: string };
-  raceCheck?: { counts?: boolean };
-}
-interface Run {
-  seed: number;
-  failure?: Failure;
-  beyond?: Failure;
-  output?: string;
-}
-interface Failure {
-  message: string;
-  harm?: string;
-  diagnosis?: Finding;
-  finding?: Finding;
-  story?: Timeline;
-  stacks?: string;
-  notYet?: { text: string };
-  unread?: string;
-  delays?: string;
-  code?: { file: string; line: number; func: string };
-}
+import type { Failure, Finding } from "../../coursework/protocol";
+import type { Report, Run, Scorecard, Test } from "./report-json";
 
 const data = document.getElementById("data")?.textContent;
 if (data) {

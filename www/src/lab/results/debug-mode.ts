@@ -1,7 +1,7 @@
 // Decides when the debugger takes the place of the tests beside the editor.
 
 import { Emitter } from "../../ui/emitter";
-import type { Recording } from "../../pictures/recording";
+import type { Recording } from "../../pictures/recording-json";
 import type { Files } from "../editor/files";
 import type { Gaps, Step } from "../gaps/gaps";
 import type { Runs } from "../run/runs";

@@ -4,7 +4,7 @@
 import { button, h, say } from "../../ui/dom";
 import { isOpen } from "../../membership/disclosure";
 import { hasEntries, logTable } from "../../pictures/log-runs";
-import type { Line } from "../../pictures/recording";
+import type { Line } from "../../pictures/recording-json";
 import { ShardBand } from "../../pictures/shard-band";
 import { stateTable } from "../../pictures/state-table";
 import { describeMessage, messageFields } from "../../pictures/step-text";

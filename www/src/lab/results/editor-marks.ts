@@ -4,7 +4,7 @@
 
 import * as cm from "../../../vendor/codemirror.mjs";
 import { h } from "../../ui/dom";
-import type { Line, Value } from "../../pictures/recording";
+import type { Line, Value } from "../../pictures/recording-json";
 import type { Files } from "../editor/files";
 import { valueElements } from "./line-panes";
 import type { Stepper } from "./stepper";

@@ -3,7 +3,8 @@
 
 import { button, h, say } from "../../ui/dom";
 import { count } from "../../ui/labels";
-import { functionName, placeText, type Line, type Remark, type Value } from "../../pictures/recording";
+import { functionName, placeText } from "../../pictures/recording";
+import type { Line, Remark, Value } from "../../pictures/recording-json";
 import { seconds } from "../../pictures/timeline";
 import type { Files } from "../editor/files";
 import type { Model } from "../model";

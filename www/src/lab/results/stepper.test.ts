@@ -9,6 +9,7 @@ function stepper(): Stepper {
   const line = (id: number, site: number) => ({ id, site, at: 0, server: "S0", step: 4 });
   const s = new Stepper();
   s.load({
+    end: 0,
     sites: [site(10, "vote"), site(11, "vote"), site(30, "last"), site(12, "vote")],
     lines: [line(1, 0), line(2, 1), { ...line(3, 2), caller: 2 }, line(4, 3)],
     operands: [{ text: "term", line: 12 }],

@@ -2,7 +2,7 @@
 // follow this position.
 
 import { Emitter } from "../../ui/emitter";
-import type { Code, Line, Recording, Remark, Site, Value } from "../../pictures/recording";
+import type { Code, Line, Recording, Remark, Site, Value } from "../../pictures/recording-json";
 
 export interface Position {
   /** The execution, unless the recording has only its place. */

@@ -2,7 +2,8 @@
 // links to the step that last wrote it.
 
 import { button, h } from "../../ui/dom";
-import { placeText, type Line, type Recording, type Variable } from "../../pictures/recording";
+import { placeText } from "../../pictures/recording";
+import type { Line, Recording, Variable } from "../../pictures/recording-json";
 import { laneName, type Step } from "../../pictures/steps";
 import { seconds, type Timeline } from "../../pictures/timeline";
 import { withArrowKeys } from "./controls";

@@ -1,7 +1,7 @@
 // Finds the last write of a recorded variable, or of one of its elements. A recording has only the text of each value,
 // as raft/lab/harness/record/text.go formats it, so elements are compared by their text.
 
-import type { Write } from "../../pictures/recording";
+import type { Write } from "../../pictures/recording-json";
 import type { Timeline } from "../../pictures/timeline";
 
 /** A write, and the index of the timeline event that contains it, if any. */

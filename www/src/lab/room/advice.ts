@@ -2,7 +2,7 @@
 // from the reported state of the servers.
 
 import { count, duration } from "../../ui/labels";
-import type { RoomState } from "./api";
+import type { RoomState } from "./state-json";
 import { appliedCommands } from "./applied";
 import { commandsOf } from "./commands";
 import { crashedByUser } from "./labels";

@@ -4,6 +4,8 @@
 // along with that server's connections and persistent state. The student's program runs in the sandbox. The two
 // exchange messages through a MessagePort.
 
+import type { Operation, RoomState } from "./state-json";
+
 /** A message from the page to the room's program. */
 export type ToProgram =
   | ["retry"] // the browser is online again
@@ -27,137 +29,11 @@ export type FromProgram =
   | ["remember", key: string, value: string] // a value to keep across a reload
   | ["again"]; // this server has lost its seat to another tab
 
-export interface Count {
-  sent: number;
-  answered: number;
-  handled: number;
-}
-
 /**
  * A client's request. For join and leave, key is a group number. For move, key is the shard and value is the
  * destination group.
  */
-export interface ClientRequest {
-  kind: "get" | "put" | "append" | "join" | "leave" | "move";
-  key: string;
-  value: string;
-}
-
-/** A client's request and its progress. For a get, `value` is the result. Only the end of a long value is kept. */
-export interface Operation extends ClientRequest {
-  number: number;
-  done: boolean;
-  /** The error, if the operation failed or its outcome is unknown. */
-  failed?: string;
-  /** The server that answered last, or -1. */
-  by: number;
-  /**
-   * While it is pending: the servers that the Clerk has called for it, and the one whose reply it waits for, or -1.
-   */
-  asked?: number[];
-  unanswered?: number;
-  /** The shard of the key, or -1. */
-  shard: number;
-  /** The time since the operation began, and how long it waited for its reply, in milliseconds. */
-  ageMs: number;
-  waitedMs: number;
-}
-
-/** The visible state of a key/value service, and of the client in its tab. */
-export interface Service {
-  /** `keys` is the number of keys, and `latest` lists the most recently changed keys, newest first. */
-  keys: number;
-  latest: { key: string; value: string }[] | null;
-  variables?: Record<string, string> | null;
-  operations: Operation[] | null;
-  /** Absent for a service without shards. */
-  shards?: Shards | null;
-}
-
-/** A server's view of the shards: room.Shards in raft/lab/harness/room. */
-export interface Shards {
-  /** The seats of each group. Index 0 is group 1. */
-  groups: number[][];
-  /** For each shard: a key reserved for this server's continuous writer, and the most recently changed key. */
-  keys: string[];
-  latest: ({ key: string; value: string } | null)[];
-  /** The current configuration, and the next one while shards are moving. Only S0 reports them. */
-  now?: Configuration | null;
-  next?: Configuration | null;
-}
-
-/** The assignment of shards to groups. */
-export interface Configuration {
-  number: number;
-  shards: number[];
-  joined: number[] | null;
-}
-
-/** The visible state of a server: room.Digest in raft/lab/harness/room. It comes from untrusted code. */
-export interface Raft {
-  term: number;
-  leader: boolean;
-  candidate?: boolean;
-  /** True if a call of GetState has not returned for a while, apart from the time spent in Save. */
-  blocked: boolean;
-  /** Present while saves hold the server up: the duration of a recent one, in milliseconds. */
-  slowSaveMs?: number;
-  /** The last applied index, and a hash of everything that was applied. */
-  index: number;
-  hash: string;
-  recent: { index: number; text: string }[] | null;
-  saves: number;
-  /** True if it has restarted without any saved state, and still saves nothing. */
-  forgot?: boolean;
-  /** The sizes of the persisted Raft state and of the snapshot, in bytes. */
-  state: number;
-  snapshot: number;
-  rpcs: Record<string, Count> | null;
-  bytes: number;
-  /** The student's own variables. */
-  variables?: Record<string, string> | null;
-  snapshots: boolean;
-  /** Absent for a bare Raft. */
-  database?: Service | null;
-  problem: string;
-  complaints: string[] | null;
-}
-
-/** The report that each server periodically sends to the others. */
-export interface Digest {
-  program: { number: number; size: number };
-  /** null if the server is not running, in which case trouble gives the reason. */
-  raft: Raft | null;
-  trouble: string;
-  /** True if the server has no tab of its own, but runs in another server's. */
-  extra?: boolean;
-  /** The stage of the tour (tour.ts) that the server's tab has reached with this program. */
-  stage?: number;
-}
-
-export interface Seat {
-  up: boolean;
-  ageMs: number;
-  digest: Digest | null;
-}
-
-export interface RoomState {
-  /** This tab's seat, -1 if it has none. */
-  me: number;
-  seats: Seat[] | null;
-  /** How much of a new program has arrived in this tab, from 0 to 1. */
-  arrived: number;
-  /** The links that are cut. */
-  cuts: [number, number][] | null;
-  problem: string;
-  room: string;
-  link: string;
-  signaling: boolean;
-  /** True if a tab of another browser is in the room, but one of the two browsers has no WebRTC. */
-  beyond: boolean;
-  /** The reason why this tab has left the room; empty if it has not. */
-  ended: string;
-}
+export type ClientRequest = Pick<Operation, "kind" | "key" | "value">;
 
 /** window.room, for teachers' scripts and tests. */
 export interface RoomApi {

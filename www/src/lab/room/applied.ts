@@ -1,7 +1,7 @@
 // Finds out from the reports of a room's servers which commands they have applied.
 
 import { maxCommands } from "../../pictures/ring-commands";
-import type { Raft, RoomState } from "./api";
+import type { Raft, RoomState } from "./state-json";
 import { shortPairText } from "./labels";
 import { type Group, raftOf } from "./quorum";
 

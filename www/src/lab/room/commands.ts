@@ -2,7 +2,7 @@
 // counts as committed at a server once that server has applied it.
 
 import { maxCommands, type Mark, type ShownCommand } from "../../pictures/ring-commands";
-import type { Raft, RoomState } from "./api";
+import type { Raft, RoomState } from "./state-json";
 import { type Applied, appliedCommands } from "./applied";
 import { formatOperation } from "./labels";
 import type { RoomModel } from "./model";

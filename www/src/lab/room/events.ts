@@ -1,7 +1,7 @@
 // Remembers the order in which things happened in a room, so that the banner can report the latest event first, and
 // can drop an event that is over.
 
-import type { Raft, RoomState } from "./api";
+import type { Raft, RoomState } from "./state-json";
 import { isBehind } from "./applied";
 import { type Group, raftOf } from "./quorum";
 

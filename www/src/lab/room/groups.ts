@@ -4,7 +4,7 @@
 import type { ShownCommand } from "../../pictures/ring-commands";
 import { button, h, say, set } from "../../ui/dom";
 import { count } from "../../ui/labels";
-import type { RoomState } from "./api";
+import type { RoomState } from "./state-json";
 import { RoomRing } from "./ring";
 import type { Shard, ShardGroup, Sharding } from "./sharding";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import type { Seat } from "./api";
+import type { Seat } from "./state-json";
 import { parseRequest, refusal, shortPairText, status, withRoleName } from "./labels";
 
 const seat = (term: number, leader: boolean, more = {}) =>

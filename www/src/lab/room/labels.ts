@@ -3,7 +3,8 @@
 import { splitWords } from "../../ui/console-syntax";
 import { duration } from "../../ui/labels";
 import { ownValue } from "../../ui/own";
-import type { ClientRequest, Operation, Raft, Seat } from "./api";
+import type { ClientRequest } from "./api";
+import type { Operation, Raft, Seat } from "./state-json";
 import { groupOf, type Network, silentAfter } from "./quorum";
 
 /** The reason given for a server that the user has crashed. */

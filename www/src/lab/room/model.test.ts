@@ -3,7 +3,8 @@ import { mock, test } from "node:test";
 
 import { advise } from "./advice";
 import { pendingAfter, pendingText } from "./pending";
-import type { ClientRequest, Configuration, Operation, RoomState, Seat, ToProgram } from "./api";
+import type { ClientRequest, ToProgram } from "./api";
+import type { Configuration, Operation, RoomState, Seat } from "./state-json";
 import { commandsOf } from "./commands";
 import { RoomModel, type RoomDependencies } from "./model";
 

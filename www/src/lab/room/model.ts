@@ -2,7 +2,8 @@
 // does not touch the DOM.
 
 import { Emitter } from "../../ui/emitter";
-import type { Operation, Raft, RoomState, Seat, ToProgram } from "./api";
+import type { ToProgram } from "./api";
+import type { Operation, Raft, RoomState, Seat } from "./state-json";
 import { RoomEvents } from "./events";
 import { checkAppends, formatReply, helpText, parseRequest, refusal } from "./labels";
 import { type ClientOperation, pendingText, type StartedCommand } from "./pending";

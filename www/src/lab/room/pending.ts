@@ -1,7 +1,7 @@
 // Says what a write that stays pending is waiting for. Each sentence states only what the servers have reported.
 
 import { formatList } from "../../ui/labels";
-import type { Operation, RoomState, Seat } from "./api";
+import type { Operation, RoomState, Seat } from "./state-json";
 import { formatOperation } from "./labels";
 import { type Group, raftOf } from "./quorum";
 import type { Sharding } from "./sharding";

@@ -1,6 +1,6 @@
 // Computes from the state of a room which servers are running, and which of them can reach a majority.
 
-import type { Raft, RoomState } from "./api";
+import type { Raft, RoomState } from "./state-json";
 
 export type Network = Pick<RoomState, "seats" | "cuts">;
 

@@ -5,7 +5,7 @@ import type { Pick, RingServer, ClusterRing } from "../../pictures/ring";
 import { newServer, type ServerNow } from "../../pictures/timeline";
 import { Traffic } from "../../pictures/traffic";
 import { describeCommands, type ShownCommand } from "../../pictures/ring-commands";
-import type { RoomState } from "./api";
+import type { RoomState } from "./state-json";
 import { roleOf, status } from "./labels";
 import { groupOf } from "./quorum";
 

@@ -1,6 +1,6 @@
 // Computes from the state of a room which group owns each shard, and which shards are unavailable.
 
-import type { Configuration, RoomState } from "./api";
+import type { Configuration, RoomState } from "./state-json";
 import { type Group, groupOf } from "./quorum";
 
 export interface ShardGroup extends Group {

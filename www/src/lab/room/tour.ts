@@ -1,7 +1,7 @@
 // Follows a room through the story of the first page: the leader is closed, the others commit a command without it, and
 // it returns and catches up. Each tab passes its stage on in its report, because the tab that returns has seen nothing.
 
-import type { Raft, RoomState, Seat } from "./api";
+import type { Raft, RoomState, Seat } from "./state-json";
 import { appliedCommands, isBehind, type Reports } from "./applied";
 import { raftOf } from "./quorum";
 

@@ -1,6 +1,6 @@
 // Runs the student's program in Workers, with time limits. A run is one test, or one server of a room.
 
-import type { Code } from "../../pictures/recording";
+import type { Code } from "../../pictures/recording-json";
 import type { Timeline } from "../../pictures/timeline";
 import { isOpen, openStep } from "../../membership/disclosure";
 import type {

@@ -3,19 +3,14 @@
 
 import { loadProgram, loadScript } from "../../platform/program";
 import type { SourceFile } from "../../coursework/source";
+import type { ReaderAnswer } from "./reader-json";
 
 export interface InputFile {
   name: string;
   content: Uint8Array;
 }
 
-export interface Imported {
-  files: SourceFile[];
-  /** True for a complete Raft, false for individual files. */
-  whole: boolean;
-  /** Messages about skipped files, and about changes that the student must make by hand. */
-  notes: string[];
-}
+export type Imported = Omit<ReaderAnswer, "problem">;
 
 /** The largest file that can be read, in bytes: MaxArchive in raft/lab/tool/submission. */
 export const maxFileSize = 16 << 20;
@@ -54,7 +49,7 @@ export class Reader {
         worker.onerror = (event) => reject(new Error(event.message));
         worker.postMessage({ program, given });
       });
-      const { problem, ...imported } = JSON.parse(answer) as Imported & { problem: string };
+      const { problem, ...imported } = JSON.parse(answer) as ReaderAnswer;
       if (problem) throw new Error(problem);
       return imported;
     } finally {

@@ -4,7 +4,7 @@ import { button, download, h, set } from "../../ui/dom";
 import { rememberedInTab, rememberInTab } from "../../platform/web-storage";
 import { copyWhenReady } from "../../ui/clipboard";
 import { at } from "../../ui/site";
-import { servePlan, type Plan } from "../../membership/disclosure";
+import { servePlan } from "../../membership/disclosure";
 import { Emitter } from "../../ui/emitter";
 import { freshStart, noteCodeSetAside } from "../../ui/progress";
 import { packagesImportedBy, serviceIn } from "../compile/packages";
@@ -27,6 +27,7 @@ import { fileOfMake } from "./whole-raft";
 import { type Backup, fromLink, stash, stashed, type Version, WorkStore } from "./work-store";
 import type { Stored, Work } from "./stored-work";
 import type { Lab } from "../../coursework/protocol";
+import type { Folder } from "./folder-json";
 
 /** Changes are stored after this many milliseconds. */
 const saveAfter = 500;
@@ -45,14 +46,6 @@ export const fileName = "myraft.txtar";
 export interface GivenFiles {
   files: readonly SourceFile[];
   gaps?: readonly number[] | undefined;
-}
-
-/** The status that `tabraft lab serve` reports for its folder. */
-interface Folder {
-  folder: string;
-  files: SourceFile[];
-  problem: string;
-  tells?: Plan;
 }
 
 /** Reports whether this page displays a folder served by `tabraft lab serve`. */

@@ -2,7 +2,8 @@
 // for each kind of message. Everything else is folded: all pre-votes that led nowhere are one part, and so is a term
 // that has no winner.
 
-import type { ElectionEvent, ElectionSummary } from "../election";
+import type { ElectionSummary } from "../election";
+import type { ElectionEvent } from "../election-json";
 
 export interface Part {
   /** "loss" is the first closing of the old leader's connection. A "rival" campaigns in the winner's term. */

@@ -2,7 +2,8 @@
 // what the record shows.
 
 import { formatList } from "../../ui/labels";
-import type { ElectionEvent, ElectionSummary } from "../election";
+import type { ElectionSummary } from "../election";
+import type { ElectionEvent } from "../election-json";
 import { isRequest, oldLeaderOf, requesterOf, type Part } from "./parts";
 
 /** In milliseconds: how much later than another server this one may notice that a connection has closed. */

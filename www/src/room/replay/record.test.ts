@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { momentOf } from "../../pictures/timeline";
-import type { ElectionEvent, ElectionSummary } from "../election";
+import type { ElectionSummary } from "../election";
+import type { ElectionEvent } from "../election-json";
 import { labelsAt, replayOf } from "./record";
 
 interface Options {

@@ -4,7 +4,8 @@
 import type { MessageSent, Moment, ServerChange, ServerNow, Timeline, TimelineEvent } from "../../pictures/timeline";
 import { sending, standing } from "../../pictures/words";
 import { count } from "../../ui/labels";
-import type { ElectionEvent, ElectionSummary } from "../election";
+import type { ElectionSummary } from "../election";
+import type { ElectionEvent } from "../election-json";
 import { isReply, isRequest, oldLeaderOf, partsOf, requesterOf, type Part } from "./parts";
 import { campaignInTurn, Reasons } from "./reasons";
 

@@ -3,7 +3,7 @@
 import { Buffer } from "node:buffer";
 import { readSync, writeSync } from "node:fs";
 import type { LogEntry, State, Teaching } from "../../../src/client/api";
-import type { ElectionRecord } from "../../../src/room/election";
+import type { ElectionRecord } from "../../../src/room/election-json";
 import type { Recorded } from "./truth";
 
 /** The arguments and the result of each request. Rooms and tabs are numbered. */
