@@ -27,8 +27,8 @@ export interface Membership {
   /** The timestamp of the last navigation command that this browser followed. */
   followed: number;
   /**
-   * The teacher's disclosure Plan as JSON (membership/disclosure.ts). The plan is stored so that it still applies while the
-   * teacher is offline.
+   * The teacher's disclosure Plan as JSON (membership/disclosure.ts). The plan is stored so that it still applies while
+   * the teacher is offline.
    */
   tells?: string;
   /** The current quiz, a Quiz as JSON (quiz.ts). */

@@ -29,8 +29,8 @@ const (
 	Everything Step = "everything"
 )
 
-// steps lists the steps in order, and adds describes what each one reveals. www/src/membership/disclosure.ts has the same
-// texts.
+// steps lists the steps in order, and adds describes what each one reveals. www/src/membership/disclosure.ts has the
+// same texts.
 var (
 	steps = []Step{Result, Seed, Diagram, Rule, Everything}
 	adds  = []string{"whether a test passed", "the seed that repeats a run, and how it failed",

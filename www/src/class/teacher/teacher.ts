@@ -1,21 +1,29 @@
 // /class/ is the teacher's page: the join code, a board with a row per student, and activities for the whole class.
 //
-// A reading order for this folder:
+// A reading order for the folder class:
 //
-//   facts.ts        the replicated data: a map, and how each key merges; record.ts picks the paper that counts
-//   member.ts       a student's state, and the messages; student.ts and class-status.ts connect it to a page
-//   protocol.ts     which releases work together
-//   enrollment.ts   joining and leaving, also on a shared computer
-//   quiz.ts         a quiz's times; paper.ts has a student's answers, and result.ts what the teacher learns of them
-//   roster.ts       the teacher's state; stored-class.ts merges it, storage.ts saves it, and marks.ts has the marks
-//   migrate.ts      reads the classes that earlier releases have stored
-//   classroom.ts    the teacher's connection; signaling.ts and broker.ts are transports, and crypto.ts encrypts
-//   course.ts       the lessons, gaps and parts to which a class can be sent
-//   board.ts        derives the students' rows; standing.ts how far they have come, and help.ts who needs help
-//   activities.ts   what the whole class does, including polls and quizzes; cluster.ts forms a cluster of all phones
-//   export.ts       the board as CSV
-//   teacher.ts, projector.ts, join.ts   the pages
-//   simulation/     tests the board with simulated classes
+//   model/
+//     facts.ts        the replicated data: a map, and how each key merges
+//     member.ts       a student's state, and the messages
+//     protocol.ts     which releases work together
+//     roster.ts       the teacher's state; stored-class.ts merges it, and marks.ts has the marks
+//     migrate.ts      reads the classes that earlier releases have stored
+//     course.ts       the lessons, gaps and parts to which a class can be sent
+//     board.ts        derives the students' rows; standing.ts how far they have come, and help.ts who needs help
+//   net/              signaling.ts and broker.ts are transports, and crypto.ts encrypts
+//   student/
+//     student.ts      connects a member to any page of the site, where class-status.ts shows it
+//     enrollment.ts   joining and leaving, also on a shared computer; join.ts is the page /join/
+//   teacher/
+//     classroom.ts    the teacher's connection; storage.ts saves the class
+//     activities.ts   what the whole class does, including polls and quizzes; cluster.ts forms a cluster of all phones
+//     export.ts       the board as CSV
+//   projector/        the page /class/projector/
+//
+// Other pages need quizzes too, so those are in src/membership. There, quiz.ts has a quiz's times, paper.ts a student's
+// answers, and result.ts what the teacher learns of them. record.ts picks the paper that counts.
+//
+// www/test/class/simulation tests the board with simulated classes.
 
 import { button, h, say, set } from "../../ui/dom";
 import { PageHeader } from "../../ui/page-header";
