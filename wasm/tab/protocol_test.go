@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft"
 	"tabraft/raft/lineage"
 	"tabraft/raft/testkit/must"
 	"tabraft/wasm/tab/view"
@@ -90,6 +91,9 @@ func wantRefusal(t *testing.T, own, other *testServer, age string) {
 	}
 	if s.Problem != problem || !strings.Contains(s.Reason, view.Name(other.id)) || !strings.Contains(s.Reason, age+"er") {
 		t.Errorf("%s: %s", s.Problem, s.Reason)
+	}
+	if s.OffersFound() || own.ForceNewCluster(raft.None) == nil {
+		t.Error("the server may continue without the other one, which is running")
 	}
 	if n := own.count(func(e view.Event) bool { return e.Kind == "error" }); n != 1 {
 		t.Errorf("%d errors were reported, want one", n)

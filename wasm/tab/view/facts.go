@@ -146,7 +146,7 @@ func (f *Facts) State() State {
 		s.Reason = otherTabText
 	}
 	if problem, reason := f.incompatibility(&s); reason != "" {
-		s.Problem, s.Reason, s.Cause = problem, reason, ""
+		s.waitForUpdate(problem, reason)
 	}
 	if s.Problem == "" && f.Outdated {
 		s.Problem, s.Reason = Outdated, "Another tab of this browser has a newer version of this page. This "+

@@ -59,3 +59,13 @@ func (f *Facts) incompatibility(s *State) (Problem, string) {
 	}
 	return "", ""
 }
+
+// waitForUpdate makes an incompatibility the state's problem. The refused servers are running, and may be committing,
+// so the state no longer offers to continue without them.
+func (s *State) waitForUpdate(problem Problem, reason string) {
+	s.Problem, s.Reason, s.Cause, s.Gone = problem, reason, "", []raft.ID{}
+	s.Waiting.Helps = problem != Outdated
+	if !s.Waiting.Helps {
+		s.Waiting.Missing = []raft.ID{} // it is this server that must be updated
+	}
+}
