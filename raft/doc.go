@@ -106,7 +106,8 @@
 //     within a fifth of the heartbeat interval.
 //   - With Config.IdleInterval, heartbeats are rarer while all voters are up to date. An unanswered
 //     heartbeat is still repeated after a HeartbeatInterval. Learners wait four times as long for both.
-//     SetQuiet makes heartbeats rarer still while nobody uses the cluster (quiet.go).
+//     SetQuiet makes heartbeats rarer still while nobody uses the cluster (quiet.go), and SetGrace lets
+//     tests on a busy computer tolerate late ones (grace.go).
 //   - Membership changes use joint consensus (section 6), one change at a time, and only after the
 //     leader has committed an entry of its term. The leader leaves the joint configuration by
 //     itself. Learners receive the log but do not count in majorities.

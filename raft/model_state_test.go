@@ -22,7 +22,7 @@ var modelFields = map[reflect.Type]string{
 		"leaderContact electionDeadline " +
 		"electionTimeout justWoke votes disconnected candidacy voteSeq peers heartbeatDeadline heartbeatAt termStart uncommittedBytes settledAt reads " +
 		"transfer recovery configurations memberSince snapshot incoming evicted saves out spare answered lastTicket " +
-		"quiet", // always zero in the models, where any timeout may expire at any time
+		"quiet grace", // without effect in the models, where any timeout may expire at any time
 	reflect.TypeFor[raftLog]():     "base baseTerm pieces",
 	reflect.TypeFor[saves]():       "issued durable durableIndex pending hard hardSeq index snapshot held",
 	reflect.TypeFor[pendingSave](): "lastIndex done",

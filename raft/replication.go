@@ -229,7 +229,7 @@ func (c *Core) quorumActive() bool {
 			return true
 		}
 		p := c.peer(id)
-		return p != nil && c.silence(p.lastHeard) < timeout
+		return p != nil && (c.silence(p.lastHeard) < timeout || c.excusesFollower(p))
 	})
 }
 

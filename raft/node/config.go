@@ -41,6 +41,9 @@ type Config struct {
 	// MayTakeOver, if set, reports whether this server may request leadership from a leader with high latency: see
 	// placement.go. The event loop calls it, so it must not block.
 	MayTakeOver func() bool
+	// Grace is meant for tests. If it is set, it returns the argument for raft.Core.SetGrace. The event loop calls it,
+	// so it must not block.
+	Grace func() time.Duration
 	// Observer is called for each event, from the event loop, and must not block. Except for events about messages,
 	// Status already shows the event's effect.
 	Observer func(Event)

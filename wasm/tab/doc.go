@@ -31,6 +31,7 @@
 //	read_history.go                            a room with several histories
 //	quorum.go                                  a dynamic quorum: devices, the host, and graceful departure
 //	quiet.go                                   fewer messages in a room that nobody sees or uses
+//	grace.go                                   no unplanned elections in the browser tests
 //	state.go, telemetry.go, hubs.go,
 //	diagnostics.go, elections.go,
 //	election_record.go                         state for display

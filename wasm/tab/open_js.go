@@ -133,8 +133,13 @@ func (p *Page) openRoom() (*disk.Disk, Config, error) {
 		Room: room, Signal: p.Signal, Page: p.Base, Guest: !known.Made || known.Class, Name: name,
 		Kind: signaling.KindTab, Clock: browser.NewClock(),
 		Broadcaster: mesh.Browser{}, NoWebRTC: !mesh.HasWebRTC(), Settings: p.Settings, Logger: browser.Log{},
-		Offline: isOffline, Device: device,
+		Offline: isOffline, Device: device, IsUnderTest: isTestBrowser(),
 	}, err
+}
+
+// isTestBrowser reports whether the browser tests have started this browser: see www/e2e/grace.go.
+func isTestBrowser() bool {
+	return strings.HasSuffix(js.Global().Get("navigator").Get("userAgent").String(), " TabraftTest")
 }
 
 // isOffline reports whether the browser knows that there is no network.
