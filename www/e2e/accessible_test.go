@@ -126,20 +126,20 @@ func useRealTabs(t *testing.T, b *browser, site string) {
 	c := newCluster[*tab](t)
 	c.waitCluster(3, tb, b.open(site), b.open(site))
 	tb.front()
-	waitText(t, tb, "tabraft-tour", "put color green", spreadTimeout)
+	tb.find("tabraft-tour").wantText("put color green")
 	wantAccessible(t, tb, "the tour")
 	c.fill(tb, "key", 12)
-	tb.click("cluster-ring .server .disc")
-	waitText(t, tb, "tabraft-details", "term", spreadTimeout)
+	tb.find("cluster-ring .server .disc").click()
+	tb.find("tabraft-details").wantText("term")
 	wantAccessible(t, tb, "a server's details")
 }
 
 func useLessons(t *testing.T, b *browser, site string) {
 	tb := b.openChecked(site + "learn/#1")
-	waitText(t, tb, ".step", "Skip the question", stageTimeout)
+	tb.find(".step").wantText("Skip the question")
 	wantStartAt(t, tb, "h1")
 	wantAccessible(t, tb, "a lesson's question")
-	tb.click(".choices button")
+	tb.find(".choices button").click()
 	stopFirstLeader(t, tb)
 	wantSpoken(t, tb, "Next goal: ")
 	tb.eval("stage.pause()", nil)
@@ -148,12 +148,12 @@ func useLessons(t *testing.T, b *browser, site string) {
 
 	tb.view(390, 664, "light")
 	tb.eval(`scrollTo(0, 1e5), location.hash = "lesson=8"`, nil)
-	waitText(t, tb, ".which", "Lesson 8", stageTimeout)
+	tb.find(".which").wantText("Lesson 8")
 	wantSpoken(t, tb, "Lesson 8 of ")
 	wantStartAt(t, tb, "h1")
 	tb.view(windowWidth, windowHeight, "light")
-	tb.click(".choices button")
-	tb.click(".tools .details")
+	tb.find(".choices button").click()
+	tb.find(".tools .details").click()
 	tb.eval("stage.pause()", nil)
 	wantAccessible(t, tb, "a lesson's details")
 
@@ -164,7 +164,7 @@ func useLessons(t *testing.T, b *browser, site string) {
 	waitTrue(t, tb, "large text", spreadTimeout, isLarge)
 	tb.press("h?")
 	wantAccessible(t, tb, "the lessons' help")
-	tb.click("dialog .shortcut-switch input")
+	tb.find("dialog .shortcut-switch input").click()
 	tb.press(kb.Escape + "h0?")
 	waitTrue(t, tb, "no shortcut to act", spreadTimeout,
 		"!"+isLarge+` && !document.querySelector("dialog[open], stage-scene .menu:not([hidden])")`)
@@ -194,8 +194,8 @@ func TestPausedMessagesShrinkWithTheRing(t *testing.T) {
 		Features: []*emulation.MediaFeature{{Name: "prefers-reduced-motion", Value: "reduce"}},
 	})
 	tb.navigate(startServer(t).url + "learn/#1")
-	waitText(t, tb, ".step", "Skip the question", stageTimeout)
-	tb.click(".choices button")
+	tb.find(".step").wantText("Skip the question")
+	tb.find(".choices button").click()
 	const cross = `document.querySelector("cluster-ring .message .cross")`
 	var large float64
 	tb.eval(`(async () => {
@@ -214,38 +214,38 @@ func useClass(t *testing.T, b *browser, site string) {
 	teacher, link := b.openChecked(site+"class/"), ""
 	waitFor(t, "the class", loadTimeout, func() error { return teacher.tryEval("classroom.link()", &link) })
 	student := startBrowser(t, browserOptions{}).openChecked(link)
-	student.waitClickable(".class-name button", "Keep")
+	student.find(".class-name").button("Keep").wantCount(1)
 	wantAccessible(t, student, "a student's name")
-	student.clickText(".class-name button", "Keep")
-	waitText(t, teacher, ".activities .now", "Lesson 1", loadTimeout)
-	pressInClass(t, teacher, "Start a poll")
-	waitText(t, student, ".class-ask", "I do not know", spreadTimeout)
+	student.find(".class-name").button("Keep").click()
+	teacher.find(".activities .now").wantText("Lesson 1")
+	teacher.find("main").button("Start a poll").click()
+	student.find(".class-ask").wantText("I do not know")
 	wantAccessible(t, student, "a poll")
 
 	// The poll has the focus when the teacher sends everyone on.
 	teacher.eval("classroom.to(2)", nil)
-	waitText(t, student, ".which", "Lesson 2", stageTimeout)
+	student.find(".which").wantText("Lesson 2")
 	wantStartAt(t, student, "h1")
 
-	pressInClass(t, teacher, "Start a 10-minute quiz")
-	waitText(t, student, ".clock", "left", loadTimeout)
+	teacher.find("main").button("Start a 10-minute quiz").click()
+	student.find(".clock").wantText("left")
 	wantStartAt(t, student, ".panel h2")
 	wantSpoken(t, student, "minutes are left")
-	student.click(".choices button")
-	pressInClass(t, teacher, "5 more minutes")
+	student.find(".choices button").click()
+	teacher.find("main").button("5 more minutes").click()
 	waitTrue(t, student, "more time", spreadTimeout, `/1[1-5]:/.test(document.querySelector(".clock").textContent)`)
 	wantAccessible(t, student, "a quiz")
 	wantAccessible(t, teacher, "the board")
 	projector := b.openChecked(site + "class/projector/")
-	waitText(t, projector, ".clock", ":", loadTimeout)
+	projector.find(".clock").wantText(":")
 	wantAccessible(t, projector, "the projector")
 
-	student.click(".steps li:last-child button")
+	student.find(".steps li:last-child button").click()
 	student.answerDialogs(true)
-	student.clickText(".actions button", "Hand in")
+	student.find(".actions").button("Hand in").click()
 	wantStartAt(t, student, ".handed-in")
-	waitText(t, teacher, ".results", "1 of 1 submitted", spreadTimeout)
-	pressInClass(t, teacher, "End the quiz")
+	teacher.find(".results").wantText("1 of 1 submitted")
+	teacher.find("main").button("End the quiz").click()
 	wantStartAt(t, student, ".sum")
 	wantAccessible(t, student, "a quiz's solutions")
 }
@@ -261,7 +261,7 @@ func useLab(t *testing.T, b *browser, site string) {
 	tb.eval(`lab.write("election.go", lab.files().find(({ name }) => name === "election.go").text.replace(
 		"grant := true",
 		"grant := args.Term == rf.currentTerm && (rf.votedFor == nobody || rf.votedFor == args.CandidateId)"))`, nil)
-	tb.clickText("section.controls button", "Check gap 1")
+	tb.find("section.controls").button("Check gap 1").click()
 	wantSpoken(t, tb, "Next: gap 2")
 	tb.close()
 
@@ -291,8 +291,7 @@ func useOtherPages(t *testing.T, b *browser, site string) {
 		{"docs/labs/checkout/", "main h1"},
 	} {
 		tb := b.openChecked(site + page.address)
-		waitTrue(t, tb, page.address, stageTimeout, firstMatch(page.control)+" !== null")
-		tb.click(page.control)
+		tb.find(page.control).click()
 		wantAccessible(t, tb, strings.TrimSpace(strings.ReplaceAll(page.address, "/", " ")))
 		tb.close()
 	}
@@ -310,7 +309,7 @@ func TestGradeReportsAreAccessible(t *testing.T) {
 	b := startBrowser(t, browserOptions{})
 	for name, page := range map[string]string{"all grades": "index.html", "a student's grade": "myraft/index.html"} {
 		tb := b.openChecked("file://" + filepath.Join(class, "marks", page))
-		waitText(t, tb, "body", "myraft", loadTimeout)
+		tb.find("body").wantText("myraft")
 		wantAccessible(t, tb, name)
 	}
 }

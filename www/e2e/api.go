@@ -102,12 +102,24 @@ type evaluator interface {
 // A pageAPI has the methods that need only JavaScript in the page. A tab of any browser embeds one.
 type pageAPI struct {
 	t   testing.TB
-	tab evaluator
+	tab driver
+}
+
+// A driver is a browser's own way to use a tab.
+type driver interface {
+	evaluator
+	// front makes the tab visible.
+	front()
+	clickAt(at point)
+	// press types keys into the element that has the focus.
+	press(keys string)
+	// pressWithControl presses a key while Control is down.
+	pressWithControl(key string)
 }
 
 // An anyTab is a tab of any browser, for tests that mix them.
 type anyTab interface {
-	evaluator
+	driver
 	eval(expression string, out any)
 	tryEval(expression string, out any) error
 	leaveBy(script string)
@@ -118,18 +130,13 @@ type anyTab interface {
 	command(name string, arguments ...any) (Result, error)
 	must(name string, arguments ...any) Result
 	get(key string) Result
-	text(selector string) (string, error)
+	find(css string) locator
+	button(name string) locator
+	field(label string) locator
 	hidden() bool
 }
 
-// interactiveTab is a tab of any browser that a test can drive with mouse and keyboard.
-type interactiveTab interface {
-	anyTab
-	click(selector string)
-	press(keys string)
-}
-
-var _ interactiveTab = (*tab)(nil)
+var _ anyTab = (*tab)(nil)
 
 // eval evaluates JavaScript, waits for a promise, and decodes the value into out unless out is nil.
 func (p *pageAPI) eval(expression string, out any) {
@@ -244,13 +251,6 @@ func (p *pageAPI) hidden() bool {
 	var state string
 	p.eval("document.visibilityState", &state)
 	return state == "hidden"
-}
-
-// text returns the visible text of an element.
-func (p *pageAPI) text(selector string) (string, error) {
-	var text string
-	err := p.tryEval(fmt.Sprintf("document.querySelector(%q).innerText", selector), &text)
-	return text, err
 }
 
 // shorten truncates an expression to one line.

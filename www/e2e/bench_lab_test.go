@@ -56,15 +56,15 @@ func benchLab(t *testing.T) {
 	printFigure("an edit to the first result, during the first edits", median(results[:benchChanges]), "s")
 	printFigure("an edit to the first result, later", median(results[benchChanges:]), "s")
 	begun = time.Now()
-	tb.labPress("section.controls", "All 28")
-	waitText(t, tb, "section.controls", "28 of 28 tests passed", labRunTimeout)
+	tb.find("section.controls").button("All 28").within(labBuildTimeout).click()
+	tb.find("section.controls").wantText("28 of 28 tests passed")
 	printFigure("all 28 tests in the browser", time.Since(begun).Seconds(), "s")
 	if checksRaces(tb) { // an earlier commit does not
 		s.patch("", "", "")
 		tb.waitBuilt(built)
 		tb.runPart("B")
 		begun = time.Now()
-		waitText(t, tb, raceNote, "No data race was seen", labBuildTimeout)
+		tb.find(raceNote).within(labBuildTimeout).wantText("No data race was seen")
 		printFigure("the check of part B for data races", time.Since(begun).Seconds(), "s")
 	}
 }
@@ -77,8 +77,8 @@ func measureGap(t *testing.T, record func(figure, float64)) {
 	for i := range benchChanges {
 		begun, message := time.Now(), fmt.Sprint("edit ", i)
 		tb.replaceInFiles(`/grant := .*/`, fmt.Sprintf("grant := func() bool { panic(%q) }()", message))
-		tb.labPress(".controls", "Check gap 1")
-		waitText(t, tb, ".rows", message, labBuildTimeout)
+		tb.find(".controls").button("Check gap 1").within(labBuildTimeout).click()
+		tb.find(".rows").within(labBuildTimeout).wantText(message)
 		times = append(times, time.Since(begun).Seconds())
 	}
 	record(figure{name: "an edit to a gap's result", unit: "s"}, median(times[1:])) // the first loads the compiler
@@ -91,7 +91,7 @@ func checksRaces(tb *tab) (does bool) {
 
 // benchCompletion measures the time from typing a dot to the list of completions.
 func benchCompletion(tb *tab) {
-	waitText(tb.t, tb, ".build", "No compile errors", labBuildTimeout)
+	tb.find(".build").within(labBuildTimeout).wantText("No compile errors")
 	tb.edit("func (rf *Raft) edited() {\n\t‸\n}")
 	tb.shortcut(ctrl, " ", "Space", 32)
 	tb.waitInEditor(completionList, "rf")

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -42,6 +43,10 @@ type browserOptions struct {
 	display string
 	// profile is the folder of an existing profile; empty for a fresh one.
 	profile string
+	// realTimeouts leaves the servers their real election timeout: see grace.go.
+	realTimeouts bool
+	// userAgent replaces Chromium's, by which a tab chooses its storage.
+	userAgent string
 	// flags are further command line flags, without the dashes.
 	flags map[string]any
 	// run, if not nil, wraps the browser's command line, for example to run the browser on a simulated host.
@@ -50,7 +55,7 @@ type browserOptions struct {
 
 // plain reports whether the browser has default options.
 func (o browserOptions) plain() bool {
-	return o.display == "" && o.profile == "" && len(o.flags) == 0 && o.run == nil
+	return o.display == "" && o.profile == "" && o.userAgent == "" && len(o.flags) == 0 && o.run == nil
 }
 
 // A browser is a running Chromium. Its first tab stays blank, so that Chromium keeps running when
@@ -79,6 +84,9 @@ func startBrowser(t testing.TB, options browserOptions) *browser {
 	t.Helper()
 	if allOnHalfCore && options.run == nil {
 		options.run = onHalfCore
+	}
+	if os.Getenv("TABRAFT_BENCH") != "" {
+		options.realTimeouts = true
 	}
 	b := &browser{t: t, number: int(browsers.Add(1)), seed: tier.Seed(t), options: options, profile: options.profile}
 	artifactFolder(t)
@@ -188,6 +196,11 @@ func (b *browser) flags() []chromedp.ExecAllocatorOption {
 		// the startup CPU time. Without spare and reused renderers, each new tab starts a process of its own, so the
 		// tests can tell which process belongs to the tab.
 		chromedp.Flag("disable-features", "Translate,MediaRouter,OptimizationHints,WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess,TrackEmptyRendererProcessesForReuse"),
+	}
+	if agent := b.options.userAgent; !b.options.realTimeouts {
+		options = append(options, chromedp.UserAgent(cmp.Or(agent, chromiumAgent)+graceToken))
+	} else if agent != "" {
+		options = append(options, chromedp.UserAgent(agent))
 	}
 	if os.Getenv("TABRAFT_BENCH") == "" {
 		// Most tabs of a test live for only seconds, and V8 would spend up to a third of all CPU time optimizing their

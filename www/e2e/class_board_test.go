@@ -28,12 +28,12 @@ func TestStudentsShareAComputer(t *testing.T) {
 	teacher, link := startBrowser(t, browserOptions{}).openClass(s.url)
 	computer := startBrowser(t, browserOptions{})
 	enterName := func(page *tab, name string) {
-		page.clickText(".class-name input", "")
+		page.find(".class-name input").named("").click()
 		page.press(name + kb.Enter)
 	}
 	leave := func(page *tab, name string) {
-		page.clickText("class-status > button", name)
-		page.clickText("class-status button", "Leave the class")
+		page.find("class-status > button").named(name).click()
+		page.find("class-status").button("Leave the class").click()
 		waitTrue(t, page, "the page without the class", loadTimeout, `!window.classroom`)
 	}
 	const idea = "// Ana's idea"
@@ -49,9 +49,9 @@ func TestStudentsShareAComputer(t *testing.T) {
 		return ana[".seen"]?.[0] >= now;
 	})(Date.now())`)
 	teacher.chooseActivity("Gap 2:")
-	teacher.clickText(".primary", "Send everyone to gap 2")
+	teacher.find(".primary").named("Send everyone to gap 2").click()
 	waitRows(t, teacher, "Ana Gap 2 1 of")
-	first.clickText("code-editor .code", "")
+	first.find("code-editor .code").named("").click()
 	first.press(kb.End + idea)
 	waitTrue(t, first, "the comment", spreadTimeout, hasIdea)
 
@@ -72,10 +72,10 @@ func TestStudentsShareAComputer(t *testing.T) {
 	waitTrue(t, first, "the lab without the class", loadTimeout, `!window.classroom && !!window.lab`)
 
 	second = computer.open(link)
-	waitText(t, second, ".class-identity", "Are you Ana?", loadTimeout)
+	second.find(".class-identity").wantText("Are you Ana?")
 	wantReadable(t, second, "class, identity")
-	second.clickText(".class-identity button", "Continue as Ana")
-	waitText(t, second, ".path", "Gap 2", loadTimeout)
+	second.find(".class-identity").button("Continue as Ana").click()
+	second.find(".path").wantText("Gap 2")
 	waitRows(t, teacher, "Ana Gap 2 1 of")
 	second.close()
 
@@ -86,33 +86,33 @@ func TestStudentsShareAComputer(t *testing.T) {
 
 	// The teacher moves on while Ana's tab is closed. /join/ does not follow the class before it has the code.
 	teacher.chooseActivity("Gap 3:")
-	teacher.clickText(".primary", "Send everyone to gap 3")
+	teacher.find(".primary").named("Send everyone to gap 3").click()
 	second = computer.open(s.url + "join/")
-	second.clickText("main input", "")
+	second.find("main input").named("").click()
 	waitTrue(t, second, "the page without the class's script", spreadTimeout,
 		`location.pathname === "/join/" && !document.querySelector("script[src*=student]")`)
-	second.press(waitText(t, teacher, ".letters", " ", loadTimeout) + kb.Enter)
-	second.clickText(".class-identity button", "Continue as Ana")
-	waitText(t, second, ".path", "Gap 3", loadTimeout)
+	second.press(teacher.find(".letters").wantText(" ") + kb.Enter)
+	second.find(".class-identity").button("Continue as Ana").click()
+	second.find(".path").wantText("Gap 3")
 	second.close()
 
 	third := computer.open(link)
-	third.clickText(".class-identity button", "I am someone else")
+	third.find(".class-identity").button("I am someone else").click()
 	wantReadable(t, third, "class, afresh")
-	third.clickText(".class-identity button", "Start afresh")
-	waitText(t, third, ".path", "Gap 3", loadTimeout)
+	third.find(".class-identity").button("Start afresh").click()
+	third.find(".path").wantText("Gap 3")
 	enterName(third, "Zed")
 	waitRows(t, teacher, "Ana Away", "Zed Gap 3 0 of")
-	waitText(t, teacher, "class-board tbody tr", "1 of", spreadTimeout)
+	teacher.find("class-board tbody tr").wantText("1 of")
 	for _, page := range []*tab{first, third} {
 		waitTrue(t, page, "the starter code", loadTimeout, "!"+hasIdea)
 	}
 	third.reload()
-	waitText(t, third, "class-status", "Zed", loadTimeout)
+	third.find("class-status").wantText("Zed")
 	third.waitLab()
 	third.fileMenu("Earlier versions")
-	waitText(t, third, "dialog.versions li", "by Ana", spreadTimeout)
-	third.clickText("dialog.versions button", "Restore")
+	third.find("dialog.versions li").wantText("by Ana")
+	third.find("dialog.versions").button("Restore").click()
 	waitTrue(t, third, "Ana's code", loadTimeout, hasIdea)
 }
 
@@ -126,30 +126,30 @@ func TestTwoSectionsShareAComputer(t *testing.T) {
 	tuesday, tuesdayLink := startBrowser(t, browserOptions{}).openClass(s.url)
 	ann := enterName(computer.open(mondayLink), "Ann")
 	waitRows(t, monday, "Ann")
-	ann.clickText("class-status > button", "Ann")
-	ann.clickText("class-status button", "Continue on another device")
+	ann.find("class-status > button").named("Ann").click()
+	ann.find("class-status").button("Continue on another device").click()
 	ann.eval(`void (navigator.clipboard.writeText = async (text) => (window.copied = text))`, nil)
-	ann.clickText("class-status button", "Copy link")
+	ann.find("class-status").button("Copy link").click()
 	waitTrue(t, ann, "her own link", spreadTimeout, `window.copied?.includes("&me=")`)
 	wantReadable(t, ann, "class, device")
 
 	bob := computer.open(tuesdayLink)
-	bob.clickText(".class-identity button", "I am someone else")
-	bob.clickText(".class-identity button", "Start afresh")
+	bob.find(".class-identity").button("I am someone else").click()
+	bob.find(".class-identity").button("Start afresh").click()
 	enterName(bob, "Bob")
 	stageHas(t, bob, "a first leader", stageLeads)
 	bob.eval(firstLesson, nil)
 	waitRows(t, tuesday, "Bob Lesson 1 · finished 1 of")
-	waitText(t, ann, "class-status", "Bob", loadTimeout)
+	ann.find("class-status").wantText("Bob")
 
 	ann = computer.open(mondayLink)
-	waitText(t, ann, ".class-identity", "last used by Bob", loadTimeout)
+	ann.find(".class-identity").wantText("last used by Bob")
 	wantReadable(t, ann, "class, other section")
-	ann.clickText(".class-identity button", "Continue as Ann")
-	ann.clickText(".class-identity button", "Start afresh")
+	ann.find(".class-identity").button("Continue as Ann").click()
+	ann.find(".class-identity").button("Start afresh").click()
 	for _, page := range []*tab{ann, bob} {
-		waitText(t, page, "class-status .name", "Ann", loadTimeout)
-		waitText(t, page, "class-status .count", "0 ✓", loadTimeout)
+		page.find("class-status .name").wantText("Ann")
+		page.find("class-status .count").wantText("0 ✓")
 	}
 	waitRows(t, monday, "Ann Lesson 1 0 of")
 }
@@ -177,26 +177,26 @@ func TestQuizThatIsHandedInWithoutTheTeacherOutlastsTheNextStudent(t *testing.T)
 	desk, computer := startBrowser(t, browserOptions{}), startBrowser(t, browserOptions{})
 	teacher, link := desk.openClass(s.url)
 	ana := computer.open(link)
-	ana.clickText(".class-name input", "")
+	ana.find(".class-name input").named("").click()
 	ana.press("Ana" + kb.Enter)
 	waitRows(t, teacher, "Ana")
-	pressInClass(t, teacher, "Start a 10-minute quiz")
-	waitText(t, ana, ".clock", "left", loadTimeout)
+	teacher.find("main").button("Start a 10-minute quiz").click()
+	ana.find(".clock").wantText("left")
 	teacher.close()
-	waitText(t, ana, "class-status", "teacher away", spreadTimeout)
-	ana.click(".choices button")
-	ana.click(".steps li:last-child button")
+	ana.find("class-status").wantText("teacher away")
+	ana.find(".choices button").click()
+	ana.find(".steps li:last-child button").click()
 	ana.answerDialogs(true)
-	ana.clickText(".actions button", "Hand in")
-	waitText(t, ana, ".unsent", "keep this page open", spreadTimeout)
+	ana.find(".actions").button("Hand in").click()
+	ana.find(".unsent").wantText("keep this page open")
 	ana.close()
 
 	next := computer.open(link)
-	next.clickText(".class-identity button", "I am someone else")
-	next.clickText(".class-identity button", "Start afresh")
-	next.clickText(".class-name button", "Keep")
+	next.find(".class-identity").button("I am someone else").click()
+	next.find(".class-identity").button("Start afresh").click()
+	next.find(".class-name").button("Keep").click()
 	teacher = desk.open(s.url + "class/")
-	waitText(t, teacher, ".results", "1 of 2 submitted", loadTimeout)
+	teacher.find(".results").wantText("1 of 2 submitted")
 	waitTrue(t, next, "Ana's key and result to leave this browser", spreadTimeout,
 		`JSON.parse(localStorage["tabraft.class." + localStorage["tabraft.class"]]).unsent.length === 0`)
 }
@@ -210,10 +210,10 @@ func TestBoardFitsALaptopWhenManyFail(t *testing.T) {
 		var at int64
 		teacher.eval(fmt.Sprintf("%s(%d)", failingClass, kinds), &at)
 		teacher.reload()
-		waitText(t, teacher, ".send", "Send everyone", loadTimeout)
+		teacher.find(".send").wantText("Send everyone")
 		// The students count as here while they may still reconnect, so the clock stops.
 		teacher.eval(fmt.Sprintf("Date.now = () => %d, 0", at), nil)
-		waitText(t, teacher, "class-board h2", "20 need help", spreadTimeout)
+		teacher.find("class-board h2").wantText("20 need help")
 		teacher.view(1366, 650, "light") // a laptop, without the browser's own bars
 		waitTrue(t, teacher, "the board to fit", spreadTimeout, `(() => {
 			const box = (selector) => document.querySelector(selector).getBoundingClientRect();
@@ -229,17 +229,17 @@ func TestTeachersTabsKeepToTheirClasses(t *testing.T) {
 	t.Parallel()
 	s, desk := startServer(t), startBrowser(t, browserOptions{})
 	monday, link := desk.openClass(s.url)
-	code := waitText(t, monday, ".letters", " ", loadTimeout)
+	code := monday.find(".letters").wantText(" ")
 	again, _ := desk.openClass(s.url)
 	tuesday, _ := desk.openClass(s.url)
-	tuesday.clickText("tabraft-header summary", "Class")
-	tuesday.clickText("tabraft-header button", "Start a new class")
+	tuesday.find("tabraft-header").button("Class").click()
+	tuesday.find("tabraft-header").button("Start a new class").click()
 	waitTrue(t, tuesday, "the new class", loadTimeout, fmt.Sprintf("classroom.link() !== %q", link))
 	var otherLink string
 	tuesday.eval("classroom.link()", &otherLink)
 	monday.front()
-	projector := desk.adopt(newTab(t, desk.pages, func() { monday.clickText("button", "Open the projector") }))
-	waitText(t, projector, ".letters", code, loadTimeout)
+	projector := desk.adopt(newTab(t, desk.pages, func() { monday.button("Open the projector").click() }))
+	projector.find(".letters").wantText(code)
 
 	projector.eval(`void (window.codes = new Set(), new MutationObserver(([{ target }]) => codes.add(target.textContent))
 		.observe(document.querySelector(".letters"), { childList: true, characterData: true, subtree: true }))`, nil)
@@ -253,7 +253,7 @@ func TestTeachersTabsKeepToTheirClasses(t *testing.T) {
 	enterName(desk.openAs(strings.Replace(link, "/learn/", "/lab/exam/", 1)), "Ann")
 	waitRows(t, monday, "Ann")
 	waitRows(t, again, "Ann")
-	waitText(t, projector, ".here", "1 student", spreadTimeout)
+	projector.find(".here").wantText("1 student")
 	waitTrue(t, again, "no picture to be repeated", spreadTimeout, `posts.every((post, i) => post !== posts[i - 1])`)
 	waitTrue(t, projector, "no other code", spreadTimeout, `codes.size === 0 || [...codes]`)
 
@@ -263,8 +263,8 @@ func TestTeachersTabsKeepToTheirClasses(t *testing.T) {
 
 	monday.front()
 	monday.answerDialogs(true)
-	monday.clickText("tabraft-header summary", "Class")
-	monday.clickText("tabraft-header button", "Delete from this browser")
+	monday.find("tabraft-header").button("Class").click()
+	monday.find("tabraft-header").button("Delete from this browser").click()
 	waitTrue(t, again, "the second tab to leave the class", loadTimeout,
 		fmt.Sprintf(`classroom.link() !== %q && !Object.values(localStorage).join().includes('"Ann"')`, link))
 }

@@ -10,40 +10,11 @@ import (
 	"tabraft/raft/testkit/tier"
 )
 
-// clickText clicks, with the mouse, the visible element that matches a selector and whose text begins with the given
-// one.
-func (tb *tab) clickText(selector, text string) {
-	tb.t.Helper()
-	tb.waitClickable(selector, text)
-	clickOn(tb.t, tb, firstWithText(selector, text), tb.clickAt)
-}
-
-// firstWithText returns an expression that finds the element of clickText, also after it has been redrawn.
-func firstWithText(selector, text string) string {
-	return fmt.Sprintf(`[...document.querySelectorAll(%q)]
-		.find((e) => e.checkVisibility() && !e.disabled && e.textContent.trim().startsWith(%q))`, selector, text)
-}
-
-// waitClickable waits until there is such an element, and nothing covers it. It returns a selector for it alone.
-func (tb *tab) waitClickable(selector, text string) string {
-	tb.t.Helper()
-	waitTrue(tb.t, tb, fmt.Sprintf("%q to be clickable", text), labBuildTimeout, fmt.Sprintf(`(() => {
-		for (const old of document.querySelectorAll("[data-click]")) old.removeAttribute("data-click");
-		const found = %s;
-		if (!found) return "there is none";
-		found.scrollIntoView({ block: "nearest" });
-		const box = found.getBoundingClientRect();
-		const top = document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2);
-		return found.contains(top) ? found.toggleAttribute("data-click", true) : "covered by " + top?.outerHTML;
-	})()`, firstWithText(selector, text)))
-	return "[data-click]"
-}
-
 // chooseActivity selects an activity on the teacher's page with the arrow keys. name is the beginning of its name.
 func (tb *tab) chooseActivity(name string) {
 	tb.t.Helper()
-	waitText(tb.t, tb, ".send", "Send everyone", loadTimeout)
-	tb.clickText(".activities label", "Next activity")
+	tb.find(".send").wantText("Send everyone")
+	tb.find(".activities label").named("Next activity").click()
 	var index int
 	tb.eval(fmt.Sprintf(`[...document.activeElement.options].findIndex(({ text }) => text.startsWith(%q))`, name), &index)
 	if index < 0 {
@@ -83,56 +54,56 @@ func TestTeachersJourney(t *testing.T) {
 	s := startServer(t)
 	b := startBrowser(t, browserOptions{})
 	teacher := b.open(s.url + "class/")
-	code := waitText(t, teacher, ".letters", " ", loadTimeout)
+	code := teacher.find(".letters").wantText(" ")
 	wantPrimary(t, teacher, "Open the projector")
-	projector := b.adopt(newTab(t, b.pages, func() { teacher.clickText(".primary", "Open the projector") }))
-	waitText(t, projector, ".letters", code, loadTimeout)
+	projector := b.adopt(newTab(t, b.pages, func() { teacher.find(".primary").named("Open the projector").click() }))
+	projector.find(".letters").wantText(code)
 
 	student := b.openAs(s.url + "join/")
-	student.clickText("main input", "")
+	student.find("main input").named("").click()
 	student.press(code + kb.Enter)
-	student.clickText(".class-name input", "")
+	student.find(".class-name input").named("").click()
 	student.press("Zoe" + kb.Enter)
-	waitText(t, teacher, "class-board tbody", "Zoe", spreadTimeout)
+	teacher.find("class-board tbody").wantText("Zoe")
 	wantAddressOnOneLine(t, teacher)
 	wantAddressOnOneLine(t, projector)
 
 	// A lesson, and its poll.
 	teacher.front()
 	wantPrimary(t, teacher, "Send everyone to lesson 2")
-	teacher.clickText(".primary", "Send everyone")
-	waitText(t, student, ".which", "Lesson 2", loadTimeout)
-	teacher.clickText(".activities button", "Start a poll")
-	student.clickText(".class-ask button", "Two")
-	waitText(t, teacher, ".answers", "1 of 1 answered", spreadTimeout)
+	teacher.find(".primary").named("Send everyone").click()
+	student.find(".which").wantText("Lesson 2")
+	teacher.find(".activities").button("Start a poll").click()
+	student.find(".class-ask").button("Two").click()
+	teacher.find(".answers").wantText("1 of 1 answered")
 	wantPrimary(t, teacher, "Show the answer")
-	teacher.clickText(".primary", "Show the answer")
+	teacher.find(".primary").named("Show the answer").click()
 	for _, page := range []*tab{teacher, projector, student} {
-		waitText(t, page, ":is(.answers, .content, .class-ask) [data-right]", "Two", spreadTimeout)
+		page.find(":is(.answers, .content, .class-ask) [data-right]").wantText("Two")
 	}
 	wantPrimary(t, teacher, "Send everyone to lesson 3")
 
 	// The lab. Sending the class there also closes the poll on the student's page.
 	teacher.chooseActivity("Gap 1:")
-	teacher.clickText(".primary", "Send everyone to gap 1")
-	waitText(t, student, ".path", "Gap 1: When to vote", loadTimeout)
-	waitText(t, teacher, "class-board", "Nobody needs help", spreadTimeout)
-	student.clickText("lab-tests .run", "Check gap 1")
-	waitText(t, teacher, ".problems", "InitialElection fails", labBuildTimeout)
-	waitText(t, teacher, ".problems", "Gap 1 is not filled in yet", spreadTimeout)
-	waitText(t, teacher, "class-board tbody", "0 of 28", spreadTimeout)
-	if shown := waitText(t, projector, "main", "0 of 1 finished gap 1", spreadTimeout); contains(shown, "Zoe") {
+	teacher.find(".primary").named("Send everyone to gap 1").click()
+	student.find(".path").wantText("Gap 1: When to vote")
+	teacher.find("class-board").wantText("Nobody needs help")
+	student.find("lab-tests .run").named("Check gap 1").click()
+	teacher.find(".problems").within(labBuildTimeout).wantText("InitialElection fails")
+	teacher.find(".problems").wantText("Gap 1 is not filled in yet")
+	teacher.find("class-board tbody").wantText("0 of 28")
+	if shown := projector.find("main").wantText("0 of 1 finished gap 1"); contains(shown, "Zoe") {
 		t.Errorf("the projector shows a name: %q", shown)
 	}
 	wantReadable(t, teacher, "class, help")
-	teacher.clickText(".problems button", "Zoe")
-	waitText(t, teacher, "dialog.student", "Gap 1 is not filled in yet", spreadTimeout)
+	teacher.find(".problems").button("Zoe").click()
+	teacher.find("dialog.student").wantText("Gap 1 is not filled in yet")
 	wantReadable(t, teacher, "class, details")
-	teacher.clickText("dialog.student button", "✕")
+	teacher.find("dialog.student").button("✕").click()
 
 	// What the student has typed survives a part, a lesson and the return to the gap.
 	const typed = "// my own idea"
-	student.clickText("code-editor .code", "")
+	student.find("code-editor .code").named("").click()
 	student.press(kb.End + typed)
 	for _, step := range []struct{ choice, label, part, shows string }{
 		{"Part B", "part B", ".path", "Gap 4"},
@@ -140,8 +111,8 @@ func TestTeachersJourney(t *testing.T) {
 		{"Gap 1:", "gap 1", ".path", "Gap 1"},
 	} {
 		teacher.chooseActivity(step.choice)
-		teacher.clickText(".primary", "Send everyone to "+step.label)
-		waitText(t, student, step.part, step.shows, loadTimeout)
+		teacher.find(".primary").named("Send everyone to " + step.label).click()
+		student.find(step.part).wantText(step.shows)
 	}
 	waitTrue(t, student, "the student's comment", spreadTimeout,
 		fmt.Sprintf("%s.textContent.includes(%q)", editorRoot, typed))

@@ -53,8 +53,8 @@ func TestClassOverPlainHTTPSurvivesReloads(t *testing.T) {
 	teacher, link := b.openClass(s.url)
 	inFirefox := startFirefox(t).open(link)
 	waitBoard(t, teacher, "the first student", loadTimeout, func(p []boardRow) bool { return len(p) == 1 })
-	teacher.clickText(".activities summary", "More")
-	teachersServer := teacher.clickToOpen(teacher.waitClickable(".activities button", "Form a cluster of all phones"))
+	teacher.find(".activities").button("More").click()
+	teachersServer := teacher.clickToOpen(teacher.find(".activities").button("Form a cluster of all phones"))
 	class := newCluster[anyTab](t)
 	class.waitCluster(2, teachersServer, inFirefox)
 
@@ -87,7 +87,7 @@ func TestClassOverPlainHTTPSurvivesReloads(t *testing.T) {
 
 	teacher.eval("classroom.to(2)", nil)
 	for _, student := range []anyTab{inWebKit, inFirefox} {
-		waitText(t, student, ".which", "Lesson 2", loadTimeout)
+		student.find(".which").wantText("Lesson 2")
 	}
 	waitBoard(t, teacher, "each student once", spreadTimeout, func(p []boardRow) bool { return len(p) == 2 })
 }

@@ -57,13 +57,6 @@ func studentIdentity(t *testing.T, student *tab) (p boardRow) {
 const firstLesson = "stage.lesson(1), stage.run(`play 300ms\ncrash leader\nplay 500ms\ncrash leader\nplay 500ms\n" +
 	"restart\nplay 100ms`).then(() => true)"
 
-// pressInClass presses the teacher's button with this text.
-func pressInClass(t *testing.T, teacher *tab, text string) {
-	t.Helper()
-	const click = `[...document.querySelectorAll("main button")].find((b) => !b.hidden && b.textContent === %q).click()`
-	waitFor(t, "the button "+text, spreadTimeout, func() error { return teacher.tryEval(fmt.Sprintf(click, text), nil) })
-}
-
 // During a quiz, the projector shows the time left and the number of submissions. Starting a second quiz keeps the
 // results of the first.
 func TestClassRunsTwoQuizzes(t *testing.T) {
@@ -74,42 +67,42 @@ func TestClassRunsTwoQuizzes(t *testing.T) {
 	teacher, link := b.openClass(s.url)
 	student, projector := b.openAs(link), b.open(s.url+"class/projector/")
 	name := studentIdentity(t, student).Name
-	student.clickText(".class-name button", "Keep")
+	student.find(".class-name").button("Keep").click()
 	student.eval(`((field) => { field.value = "0042"; field.dispatchEvent(new Event("input")); })(
 		document.querySelector("class-status label input"))`, nil)
 	teacher.front()
-	waitText(t, teacher, ".activities .now", "Lesson 1", loadTimeout)
-	pressInClass(t, teacher, "Start a poll")
-	waitText(t, student, ".class-ask", "I do not know", spreadTimeout)
-	student.click(".class-ask button.quiet")
-	waitText(t, teacher, ".answers", "I do not know", spreadTimeout)
-	if shown := waitText(t, projector, "main", "1 of 1 answered", spreadTimeout); contains(shown, "I do not know") {
+	teacher.find(".activities .now").wantText("Lesson 1")
+	teacher.find("main").button("Start a poll").click()
+	student.find(".class-ask").wantText("I do not know")
+	student.find(".class-ask button.quiet").click()
+	teacher.find(".answers").wantText("I do not know")
+	if shown := projector.find("main").wantText("1 of 1 answered"); contains(shown, "I do not know") {
 		t.Errorf("the projector shows votes before the answer: %q", shown)
 	}
-	pressInClass(t, teacher, "Show the answer")
-	waitText(t, projector, "main", "I do not know", spreadTimeout)
-	waitText(t, student, ".class-ask", "Close", spreadTimeout)
-	pressInClass(t, teacher, "Start a 10-minute quiz")
-	waitText(t, projector, "main", "0 of 1 submitted", spreadTimeout)
-	waitText(t, projector, ".clock", ":", spreadTimeout)
-	waitText(t, student, ".clock", "left", loadTimeout)
+	teacher.find("main").button("Show the answer").click()
+	projector.find("main").wantText("I do not know")
+	student.find(".class-ask").wantText("Close")
+	teacher.find("main").button("Start a 10-minute quiz").click()
+	projector.find("main").wantText("0 of 1 submitted")
+	projector.find(".clock").wantText(":")
+	student.find(".clock").wantText("left")
 	student.answerDialogs(true)
 	student.eval(`document.querySelector(".choices button").click(),
 		document.querySelector(".steps li:last-child button").click(),
 		[...document.querySelectorAll(".actions button")].find((b) => b.textContent === "Hand in").click()`, nil)
-	waitText(t, projector, "main", "1 of 1 submitted", spreadTimeout)
+	projector.find("main").wantText("1 of 1 submitted")
 	waitTrue(t, student, "no poll to cover the quiz", spreadTimeout, `!document.querySelector(".class-ask").open`)
 	projector.front()
 	wantReadable(t, projector, "projector, test")
 
 	teacher.front()
-	pressInClass(t, teacher, "End the quiz")
-	pressInClass(t, teacher, "Start a 10-minute quiz")
-	waitText(t, teacher, ".results", "0 of 1 submitted", spreadTimeout)
+	teacher.find("main").button("End the quiz").click()
+	teacher.find("main").button("Start a 10-minute quiz").click()
+	teacher.find(".results").wantText("0 of 1 submitted")
 	teacher.eval(`((menu) => { menu.selectedIndex = 0; menu.dispatchEvent(new Event("change")); })(
 		document.querySelector(".results select"))`, nil)
-	waitText(t, teacher, ".results", "1 of 1 submitted", spreadTimeout)
-	waitText(t, teacher, ".results table", name, spreadTimeout)
+	teacher.find(".results").wantText("1 of 1 submitted")
+	teacher.find(".results table").wantText(name)
 	wantReadable(t, teacher, "class, results")
 	var exported string
 	teacher.eval(`new Promise((done) => {
@@ -132,20 +125,20 @@ func TestClass(t *testing.T) {
 	s := startServer(t)
 	b := startBrowser(t, browserOptions{})
 	teacher, link := b.openClass(s.url)
-	teacher.labPress("tabraft-header", "Limit help") // before anybody has joined
+	teacher.find("tabraft-header").button("Limit help").within(labBuildTimeout).click() // before anybody has joined
 	teacher.eval(`((menu) => { menu.value = "seed"; menu.dispatchEvent(new Event("change", { bubbles: true })); })(
 		document.querySelector(".disclosure select"))`, nil)
 	wantReadable(t, teacher, "class, limits")
-	teacher.labPress(".disclosure", "✕")
+	teacher.find(".disclosure").button("✕").within(labBuildTimeout).click()
 	scans, types := b.openAs(link), b.openAs(s.url+"join/")
-	letters := waitText(t, teacher, ".letters", " ", spreadTimeout)
+	letters := teacher.find(".letters").wantText(" ")
 	waitTrue(t, types, "the page for the code", loadTimeout,
 		`document.readyState === "complete" && document.querySelector("form input") !== null`)
 	types.leaveBy(fmt.Sprintf(`document.querySelector("input").value = %q, document.forms[0].requestSubmit()`,
 		strings.ToLower(letters)))
 	first, second := studentIdentity(t, scans), studentIdentity(t, types)
 	wantReadable(t, types, "class, name")
-	types.clickText(".class-name button", "Keep")
+	types.find(".class-name").button("Keep").click()
 	waitBoard(t, teacher, "both students", spreadTimeout, func(p []boardRow) bool {
 		return len(p) == 2 && p[0].Here &&
 			p[1].Here && p[0].Lesson == 1
@@ -174,28 +167,28 @@ func TestClass(t *testing.T) {
 	})
 	teacher.eval("classroom.to(3)", nil)
 	for _, student := range []*tab{scans, types} {
-		waitText(t, student, ".which", "Lesson 3", spreadTimeout)
+		student.find(".which").wantText("Lesson 3")
 	}
 
-	press := func(text string) { t.Helper(); pressInClass(t, teacher, text) }
-	waitText(t, teacher, ".activities .now", "Lesson 3", loadTimeout)
+	press := func(text string) { t.Helper(); teacher.find("main").button(text).click() }
+	teacher.find(".activities .now").wantText("Lesson 3")
 	press("Start a poll")
-	waitText(t, types, ".class-ask", "I do not know", spreadTimeout)
+	types.find(".class-ask").wantText("I do not know")
 	wantReadable(t, types, "class, question")
-	types.click(".class-ask button")
-	waitText(t, teacher, ".answers", "1 of 2 answered", spreadTimeout)
-	waitText(t, types, ".class-ask", waitText(t, teacher, ".answers strong", "?", spreadTimeout), spreadTimeout)
+	types.find(".class-ask button").click()
+	teacher.find(".answers").wantText("1 of 2 answered")
+	types.find(".class-ask").wantText(teacher.find(".answers strong").wantText("?"))
 	teacher.view(1366, 650, "light") // a laptop, without the browser's own bars
 	waitTrue(t, teacher, "the bars to be in sight", spreadTimeout,
 		`document.querySelector(".answers").getBoundingClientRect().bottom + scrollY <= innerHeight`)
 	press("Show the answer")
-	waitText(t, types, ".class-ask", "(your answer)", spreadTimeout)
+	types.find(".class-ask").wantText("(your answer)")
 	wantReadable(t, types, "class, answer")
-	waitText(t, teacher, ".activities", "Close the poll", spreadTimeout)
+	teacher.find(".activities").wantText("Close the poll")
 	wantReadable(t, teacher, "class, answers")
 	press("Close the poll")
 	press("Pause")
-	waitText(t, scans, ".class-pause", "Eyes up", spreadTimeout)
+	scans.find(".class-pause").wantText("Eyes up")
 	press("Resume")
 	waitTrue(t, scans, "the lesson to go on", spreadTimeout, `!document.querySelector(".class-pause").open`)
 
@@ -211,7 +204,7 @@ func TestClass(t *testing.T) {
 	waitBoard(t, teacher, "the short name", spreadTimeout, done)
 
 	projector := b.open(s.url + "class/projector/")
-	screen := waitText(t, projector, "main", "0 of 2 finished lesson 3", spreadTimeout)
+	screen := projector.find("main").wantText("0 of 2 finished lesson 3")
 	if contains(screen, "Zoë") || contains(screen, second.Name) || !contains(screen, letters) {
 		t.Errorf("the projector shows %q", screen)
 	}
@@ -231,7 +224,7 @@ func TestClassFormsOneCluster(t *testing.T) {
 	students := []*tab{b.openAs(link), b.openAs(link)}
 	waitBoard(t, teacher, "both students", loadTimeout, func(p []boardRow) bool { return len(p) == 2 })
 	teacher.chooseActivity("Gap 1:")
-	waitText(t, teacher, ".activities", "The lab is preloaded on 2 of 2 laptops", loadTimeout)
+	teacher.find(".activities").wantText("The lab is preloaded on 2 of 2 laptops")
 	teacher.eval(`[...document.querySelectorAll("main button")].find((b) => b.textContent.startsWith("Form a cluster")).click()`, nil)
 	waitState(t, "the students' pages to be two of three servers", loadTimeout,
 		func(s State) bool { return len(s.Members) == 3 }, students...)
@@ -255,10 +248,10 @@ func TestClassFormsOneCluster(t *testing.T) {
 			return names === %q || names;
 		})()`, strings.Join(names, ",")))
 	}
-	waitText(t, teacher, ".activities", "2 of 2 joined as servers", spreadTimeout)
+	teacher.find(".activities").wantText("2 of 2 joined as servers")
 	teacher.eval("classroom.to(6)", nil)
 	for _, one := range students {
-		waitText(t, one, ".which", "Lesson 6", loadTimeout)
+		one.find(".which").wantText("Lesson 6")
 	}
 	// The address without a link does not reopen the room that the class has left.
 	own := b.open(s.url)
@@ -289,11 +282,11 @@ func TestClassShowsMistake(t *testing.T) {
 		t.Fatalf("the Raft broke no rule (%v)", err)
 	}
 	rule, _, _ = strings.Cut(strings.TrimSuffix(rule, "."), ":")
-	waitText(t, teacher, ".problems", "Show on the projector", spreadTimeout)
+	teacher.find(".problems").wantText("Show on the projector")
 	projector := b.open(s.url + "class/projector/")
-	waitText(t, projector, ".here", "1 student", spreadTimeout)
+	projector.find(".here").wantText("1 student")
 	teacher.eval(`document.querySelector(".problems .project").click()`, nil)
-	if shown := waitText(t, projector, ".run", rule, spreadTimeout); contains(shown, who.Name) || !contains(shown, "S1") {
+	if shown := projector.find(".run").wantText(rule); contains(shown, who.Name) || !contains(shown, "S1") {
 		t.Errorf("the projector shows %q", shown)
 	}
 	projector.view(1920, 1080, "light")

@@ -21,14 +21,14 @@ func TestExamples(t *testing.T) {
 	b := startBrowser(t, browserOptions{})
 
 	first := b.open(s.url + "examples/whiteboard.html")
-	waitText(t, first, "[role=status]", "share this page's address", loadTimeout)
+	first.find("[role=status]").wantText("share this page's address")
 	var link string
 	first.eval("location.href", &link)
 	second := b.open(link)
-	waitText(t, second, "[role=status]", "2 people draw", loadTimeout)
+	second.find("[role=status]").wantText("2 people draw")
 	for i, tb := range []*tab{first, second} {
 		tb.front()
-		tb.click("svg")
+		tb.find("svg").click()
 		for _, other := range []*tab{first, second} {
 			waitFor(t, "the dots", spreadTimeout, func() error { return countOf(other, "polyline", i+1) })
 		}
@@ -38,10 +38,10 @@ func TestExamples(t *testing.T) {
 		waitTrue(t, tb, "the whole stroke", spreadTimeout,
 			`document.querySelector("polyline:nth-child(3)")?.points.length === 22`)
 	}
-	second.click("button")
+	second.find("button").click()
 	waitFor(t, "an empty board", spreadTimeout, func() error { return countOf(first, "polyline", 0) })
 	second.close()
-	waitText(t, first, "[role=status]", "share this page's address", gatherTimeout)
+	first.find("[role=status]").wantText("share this page's address")
 	first.close()
 
 	tabs := b.openAll(s.url+"examples/poll.html", 3)
@@ -56,7 +56,7 @@ func TestExamples(t *testing.T) {
 				if err := countOf(tb, "[aria-current]", 1); err != nil {
 					return err
 				}
-				if text, _ := tb.text("[aria-current]"); contains(text, "(this tab) asks") {
+				if text, _ := tb.find("[aria-current]").tryText(); contains(text, "(this tab) asks") {
 					asks = tb
 				}
 			}
@@ -78,7 +78,7 @@ func TestExamples(t *testing.T) {
 	player.close()
 	host.front()
 	waitFor(t, "the game to go on", gatherTimeout, func() error { return isGameHost(host) })
-	waitText(t, host, "[role=status]", "the game went on after", spreadTimeout)
+	host.find("[role=status]").wantText("the game went on after")
 	waitTrue(t, host, "the host's title to have the star", gatherTimeout, `document.title.startsWith("★")`)
 
 	manual := b.open(s.url + "docs/build/javascript/")
@@ -92,11 +92,11 @@ func TestToDoListKeepsItsOrder(t *testing.T) {
 	t.Parallel()
 	b := startBrowser(t, browserOptions{})
 	first := b.open(startServer(t).url + "examples/todo.html")
-	waitText(t, first, "[role=status]", "copies are here", loadTimeout)
+	first.find("[role=status]").wantText("copies are here")
 	var link string
 	first.eval("location.href", &link)
 	tabs, want := []*tab{first, b.open(link + "&program=missing.wasm")}, ""
-	waitText(t, tabs[1], "[role=status]", "copies are here", loadTimeout)
+	tabs[1].find("[role=status]").wantText("copies are here")
 	shows := func(tb *tab) {
 		t.Helper()
 		waitTrue(t, tb, "the list "+want, loadTimeout,
@@ -106,7 +106,7 @@ func TestToDoListKeepsItsOrder(t *testing.T) {
 		want += fmt.Sprint(i)
 		tabs[author].front()
 		tabs[author].eval(fmt.Sprintf(`document.querySelector("input").value = "%d"`, i), nil)
-		press(t, tabs[author], "Add")
+		tabs[author].button("Add").click()
 		shows(tabs[0])
 		shows(tabs[1])
 	}
@@ -146,8 +146,8 @@ func TestGuestsDoNotLockCreatorsOutOfExamples(t *testing.T) {
 		leaveBeforeGuest(t, creator, exposed(away.open(link)))
 		if example == "whiteboard" {
 			guest := away.open(link)
-			waitText(t, guest, "[role=status]", "Paused.", loadTimeout)
-			guest.click("svg")
+			guest.find("[role=status]").wantText("Paused.")
+			guest.find("svg").click()
 			time.Sleep(node.ProposeTimeout + time.Second) // the first attempt to store the dot fails
 			owner := home.open(link)
 			waitFor(t, "the guest's dot", gatherTimeout, func() error { return countOf(owner, "polyline", 1) })
@@ -157,7 +157,7 @@ func TestGuestsDoNotLockCreatorsOutOfExamples(t *testing.T) {
 
 		creator = exposed(home.open(page))
 		if example == "game" {
-			waitText(t, creator, "[role=status]", "Paused until the missing players return.", gatherTimeout)
+			creator.find("[role=status]").wantText("Paused until the missing players return.")
 			creator.leaveBy(`document.querySelector("a[href='#room=new']").click()`)
 			waitTrue(t, creator, "the next page", loadTimeout, `!("tabraft" in window)`)
 			exposed(creator)
@@ -196,7 +196,7 @@ const addInFrame = `(() => {
 
 // isGameHost returns an error unless a page says that it is the host of the game.
 func isGameHost(tb *tab) error {
-	list, err := tb.text("ul")
+	list, err := tb.find("ul").tryText()
 	if err != nil {
 		return err
 	}

@@ -35,8 +35,8 @@ func leaderTabCloses[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 	alone := leader
 	alone.front() // a hidden page does not paint
 	// For about a second, the page may still report an ordinary election.
-	waitText(t, alone, notice, "1 of 3 servers", spreadTimeout)
-	waitText(t, alone, notice, "2 needed", spreadTimeout)
+	alone.find(notice).wantText("1 of 3 servers")
+	alone.find(notice).wantText("2 needed")
 	if s := alone.state(); s.Reason == "" || s.Problem == "" || s.Quorum.Alive != 1 || s.Quorum.Needed != 2 || s.Quorum.Voters != 3 {
 		t.Errorf("alone it gives the problem %q, the reason %q and the quorum %+v", s.Problem, s.Reason, s.Quorum)
 	}
@@ -216,12 +216,12 @@ func TestClosingLeaderHandsOver(t *testing.T) {
 	release()
 	leader.close()
 	left[0].front()
-	left[0].click(`tabraft-tour [aria-label="End the tour"]`) // which tells of the election in place of the note
+	left[0].find(`tabraft-tour [aria-label="End the tour"]`).click() // which tells of the election in place of the note
 	for _, tb := range left {
 		tb.front()
 		for _, text := range []string{gone + ", handed over leadership. ",
 			fmt.Sprintf("was elected in term %d.", next.state().Term), "(2 of 3)", " took "} {
-			waitText(t, tb, "tabraft-election", text, spreadTimeout)
+			tb.find("tabraft-election").wantText(text)
 		}
 		waitTrue(t, tb, "only the new leader to have been asked", spreadTimeout,
 			fmt.Sprintf("asked === Number(%v) || asked", tb == next))

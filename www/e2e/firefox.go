@@ -29,7 +29,8 @@ const (
 // firefoxPrefs disable first-run pages and telemetry. Firefox's own preferences for automation are turned off, because
 // they change how it treats hidden tabs.
 var firefoxPrefs = map[string]any{
-	"remote.prefs.recommended": false,
+	"remote.prefs.recommended":   false,
+	"general.useragent.override": firefoxAgent + graceToken,
 
 	// No welcome pages or prompts, and no session restore after a crash.
 	"browser.aboutwelcome.enabled":                                false,
@@ -65,6 +66,9 @@ var firefoxPrefs = map[string]any{
 	"toolkit.telemetry.enabled":                         false,
 	"toolkit.telemetry.unified":                         false,
 }
+
+// withRealTimeouts is the preference that leaves the servers their real election timeout: see grace.go.
+var withRealTimeouts = map[string]any{"general.useragent.override": firefoxAgent}
 
 // A firefox is a running Firefox. Its first tab stays blank, so that Firefox keeps running when all
 // other tabs are closed.
@@ -123,6 +127,8 @@ func (f *firefox) writePrefs(further map[string]any) {
 	maps.Copy(prefs, further)
 	if os.Getenv("TABRAFT_BENCH") == "" {
 		prefs["javascript.options.wasm_optimizingjit"] = false // saves CPU time; see browser.flags
+	} else {
+		maps.Copy(prefs, withRealTimeouts)
 	}
 	var out strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(prefs)) {

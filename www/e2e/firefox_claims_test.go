@@ -50,7 +50,7 @@ func TestFirefoxSuspendedTabDoesNotBlockItsRoom(t *testing.T) {
 	r.put(asleep, "before", "yes")
 	// The driver cannot open a tab while a process is stopped.
 	heir := r.open(r.server.url + "join/")
-	waitText(t, heir, "tabraft-header", "tabraft", loadTimeout)
+	heir.find("tabraft-header").wantText("tabraft")
 	pid := asleep.process()
 	asleep.signal(syscall.SIGSTOP)
 	heir.leaveBy(`void setTimeout(() => location.assign("../"))`)

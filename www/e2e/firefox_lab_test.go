@@ -60,7 +60,7 @@ func (tb *firefoxTab) pressWith(modifier, keys string) {
 		act("keyUp", string(key))
 	}
 	act("keyUp", modifier)
-	tb.perform("key", actions...)
+	tb.perform(object{"type": "key", "id": "keys", "actions": actions})
 }
 
 // Firefox handles the selection in a shadow root differently, and has its own use for some of the editor's keys.
@@ -97,7 +97,7 @@ func TestFirefoxEditor(t *testing.T) {
 	tb.pressWith("", foxEnd+"+max(")
 	wait(".about b", "x T")
 	tb.pressWith("", "rf.votedfor)")
-	waitText(t, tb, ".problems", "Did you mean rf.votedFor?", labBuildTimeout)
+	tb.find(".problems").within(labBuildTimeout).wantText("Did you mean rf.votedFor?")
 	tb.pressWith(foxControl, ".")
 	wait(".cm-activeLine", "_ = rf.lastIndex()+max(rf.votedFor)")
 }

@@ -256,32 +256,23 @@ func (f *firefox) saveArtifacts() {
 	}
 }
 
-// click clicks in the middle of the first element that matches a selector.
-func (tb *firefoxTab) click(selector string) {
+func (tb *firefoxTab) clickAt(at point) {
 	tb.t.Helper()
-	clickOn(tb.t, tb, firstMatch(selector), func(at point) {
-		tb.perform("pointer", object{"type": "pointerMove", "x": int(at.X), "y": int(at.Y)},
-			object{"type": "pointerDown", "button": 0}, object{"type": "pointerUp", "button": 0})
-	})
+	tb.perform(clickActions(at))
 }
 
-// press types keys. Enter and Escape are given as their control characters.
 func (tb *firefoxTab) press(keys string) {
 	tb.t.Helper()
-	var actions []object
-	for _, key := range webDriverKeys.Replace(keys) {
-		actions = append(actions, object{"type": "keyDown", "value": string(key)},
-			object{"type": "keyUp", "value": string(key)})
-	}
-	tb.perform("key", actions...)
+	tb.perform(keyActions(keys))
 }
 
-// webDriverKeys replaces Enter and Escape by their codes in WebDriver.
-var webDriverKeys = strings.NewReplacer("\r", "\uE007", "\x1b", "\uE00C")
-
-// perform sends the actions of one input device, "pointer" or "key".
-func (tb *firefoxTab) perform(device string, actions ...object) {
+func (tb *firefoxTab) pressWithControl(key string) {
 	tb.t.Helper()
-	tb.browser.call("input.performActions",
-		object{"context": tb.id, "actions": []object{{"type": device, "id": device, "actions": actions}}}, nil)
+	tb.perform(controlActions(key))
+}
+
+// perform sends the actions of an input device.
+func (tb *firefoxTab) perform(device object) {
+	tb.t.Helper()
+	tb.browser.call("input.performActions", object{"context": tb.id, "actions": []object{device}}, nil)
 }

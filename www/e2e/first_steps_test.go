@@ -18,7 +18,7 @@ func followTourToLessons(t *testing.T, first *tab) *tab {
 	open := func(from *tab, button, label string) *tab {
 		t.Helper()
 		from.front()
-		opened := from.clickToOpen(from.waitClickable(button, label))
+		opened := from.clickToOpen(from.find(button).named(label))
 		opened.front()
 		return opened
 	}
@@ -30,9 +30,9 @@ func followTourToLessons(t *testing.T, first *tab) *tab {
 	tb := open(second, tourButton, "Open another tab")
 	tabs := []*tab{first, second, tb}
 	c.waitCluster(3, tabs...)
-	tb.clickText(tourButton, "put color green")
+	tb.find(tourButton).named("put color green").click()
 
-	waitText(t, tb, tourStep, "Close the leader's tab", leadTimeout)
+	tb.find(tourStep).wantText("Close the leader's tab")
 	var leader *tab
 	waitFor(t, "a ★ in a title", leadTimeout, func() error {
 		at := slices.IndexFunc(tabs, func(tb *tab) (hasStar bool) {
@@ -49,18 +49,18 @@ func followTourToLessons(t *testing.T, first *tab) *tab {
 	tabs = except(tabs, leader)
 	tb = tabs[0]
 	tb.front()
-	waitText(t, tb, tourStep, "starts a new term", leadTimeout)
-	tb.clickText(tourButton, "Replay the election")
-	waitText(t, tb, "dialog.replay", "normally waits for a random timeout. As a shortcut", spreadTimeout)
-	tb.clickText("dialog.replay button", "Back to the room")
-	tb.clickText(tourButton, "put shape circle")
+	tb.find(tourStep).wantText("starts a new term")
+	tb.find(tourButton).named("Replay the election").click()
+	tb.find("dialog.replay").wantText("normally waits for a random timeout. As a shortcut")
+	tb.find("dialog.replay").button("Back to the room").click()
+	tb.find(tourButton).named("put shape circle").click()
 
 	tb = open(tb, tourButton, "Open another tab")
 	tabs = append(tabs, tb)
 	c.waitCluster(3, tabs...)
-	tb.clickText(tourButton, "Cut off ")
-	waitText(t, tb, tourStep, " elected ", leadTimeout)
-	tb.clickText(tourButton, "Heal the partition")
+	tb.find(tourButton).named("Cut off ").click()
+	tb.find(tourStep).wantText(" elected ")
+	tb.find(tourButton).named("Heal the partition").click()
 	lessons := open(tb, tourButton, "Go to the lessons")
 	for _, tb := range tabs {
 		tb.close()
@@ -70,12 +70,11 @@ func followTourToLessons(t *testing.T, first *tab) *tab {
 
 // followLessonToLab answers the question of lesson 1 as the replay suggests, plays the lesson, and goes to its gap.
 func followLessonToLab(t *testing.T, tb *tab) {
-	waitText(t, tb, ".which", "Lesson 1 ", stageTimeout)
-	waitText(t, tb, ".tasks .primary", "Skip the question", spreadTimeout)
-	tb.clickText(".choices button", "The server with the lowest ID")
+	tb.find(".which").wantText("Lesson 1 ")
+	tb.find(".tasks .primary").wantText("Skip the question")
+	tb.find(".choices").button("The server with the lowest ID").click()
 	waitFor(t, "the end of the lesson", labRunTimeout, func() error {
-		var label string
-		tb.eval(firstWithText(".tasks .primary:not([aria-disabled]), .end .next", "")+`?.textContent ?? ""`, &label)
+		label, _ := tb.find(".tasks .primary:not([aria-disabled]), .end .next").nth(0).tryText()
 		if label == "Next lesson" {
 			return nil
 		}
@@ -85,8 +84,8 @@ func followLessonToLab(t *testing.T, tb *tab) {
 		}
 		return fmt.Errorf("the button is %q", label)
 	})
-	waitText(t, tb, ".why", "shortcut, and go in the order of their IDs", spreadTimeout)
-	tb.clickText(".end a", "Implement it")
+	tb.find(".why").wantText("shortcut, and go in the order of their IDs")
+	tb.find(".end a").named("Implement it").click()
 }
 
 // besidesTheGap has selectors for the parts of the lab that a gap's screen leaves out, apart from the files.
@@ -96,7 +95,7 @@ const otherFiles = ".files [aria-selected=false]"
 
 // solveFirstGap begins on arrival in the lab.
 func solveFirstGap(t *testing.T, tb *tab) {
-	waitText(t, tb, ".path", "Gap 1: When to vote", loadTimeout)
+	tb.find(".path").wantText("Gap 1: When to vote")
 	tb.waitLab()
 	tb.view(1366, 657, "light")
 	wantPrimary(t, tb, "Check gap 1")
@@ -112,28 +111,28 @@ func solveFirstGap(t *testing.T, tb *tab) {
 	tb.eval(`void (Date.now = before.now)`, nil)
 	waitTrue(t, tb, "Escape and Tab to leave the editor", spreadTimeout, `lab.save() === before.code && !`+isInEditor)
 
-	tb.clickText(".gaps button", "1") // selects the gap's condition again
+	tb.find(".gaps").button("1").click() // selects the gap's condition again
 	tb.press("args.Term == rf.currentTerm && (rf.votedFor == nobody || rf.votedFor == args.CandidateId)")
-	tb.clickText("lab-tests .primary", "Check gap 1")
-	waitText(t, tb, ".rows", "Gap 1 passes all", labBuildTimeout)
+	tb.find("lab-tests .primary").named("Check gap 1").click()
+	tb.find(".rows").within(labBuildTimeout).wantText("Gap 1 passes all")
 	wantShown(t, tb, true, besidesTheGap...)
-	tb.clickText("lab-tests .primary", "Next: gap 2")
+	tb.find("lab-tests .primary").named("Next: gap 2").click()
 
 	wantPrimary(t, tb, "Check gap 2")
-	if text, _ := tb.text("lab-tests .start"); contains(text, "passed") {
+	if text, _ := tb.find("lab-tests .start").tryText(); contains(text, "passed") {
 		t.Errorf("a gap that was never checked says %q", text)
 	}
 	wantShown(t, tb, false, append(besidesTheGap, otherFiles)...)
-	tb.clickText("lab-tests button", "Show the tests")
+	tb.find("lab-tests").button("Show the tests").click()
 	wantShown(t, tb, true, besidesTheGap...)
-	tb.clickText(".files [aria-selected=true]", "")
+	tb.find(".files [aria-selected=true]").named("").click()
 	wantShown(t, tb, true, otherFiles)
 
-	tb.clickText(".gaps button", "2")
+	tb.find(".gaps").button("2").click()
 	tb.press("rf.votedFor, rf.role = nobody, Follower" + kb.Escape + kb.Enter) // Escape closes the completions
-	tb.clickText("lab-tests .primary", "Check gap 2")
-	waitText(t, tb, "lab-tests .primary", "Next: gap 3", labBuildTimeout)
-	waitText(t, tb, "lab-test:not([hidden])", "ReElection", spreadTimeout)
+	tb.find("lab-tests .primary").named("Check gap 2").click()
+	tb.find("lab-tests .primary").within(labBuildTimeout).wantText("Next: gap 3")
+	tb.find("lab-test:not([hidden])").wantText("ReElection")
 }
 
 // wantShown waits until the first match of each selector is visible, or until none is.
@@ -141,6 +140,6 @@ func wantShown(t *testing.T, tb *tab, isShown bool, selectors ...string) {
 	t.Helper()
 	for _, selector := range selectors {
 		waitTrue(t, tb, fmt.Sprintf("%s to be shown: %t", selector, isShown), labBuildTimeout,
-			fmt.Sprintf("%s.checkVisibility() === %t", firstMatch(selector), isShown))
+			fmt.Sprintf("document.querySelector(%q).checkVisibility() === %t", selector, isShown))
 	}
 }

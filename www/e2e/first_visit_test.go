@@ -105,8 +105,8 @@ func TestInviteLinkOfLocalhostWorksElsewhere(t *testing.T) {
 	r.waitCluster(2, host, guest)
 
 	// A tab that was opened with the link is a guest.
-	waitText(t, guest, "tabraft-room .room", "guest in room", identityTimeout)
-	if text := waitText(t, host, "tabraft-room .room", host.state().Room.Name, identityTimeout); contains(text, "guest") {
+	guest.find("tabraft-room .room").wantText("guest in room")
+	if text := host.find("tabraft-room .room").wantText(host.state().Room.Name); contains(text, "guest") {
 		t.Errorf("the host's page says %q", text)
 	}
 
@@ -114,7 +114,7 @@ func TestInviteLinkOfLocalhostWorksElsewhere(t *testing.T) {
 	before, id := host.state().Room.Link, guest.state().ID
 	host.front()
 	host.eval(`document.querySelector("tabraft-invite details button").click()`, nil)
-	waitText(t, host, "tabraft-invite", "This is the new link.", identityTimeout)
+	host.find("tabraft-invite").wantText("This is the new link.")
 	waitFor(t, "the new link", identityTimeout, func() error {
 		_, key, _ := strings.Cut(host.state().Room.Link, "#")
 		if strings.HasSuffix(before, key) || !strings.HasSuffix(guest.state().Room.Link, key) {
@@ -131,7 +131,7 @@ func TestInviteLinkOfLocalhostWorksElsewhere(t *testing.T) {
 	// Simulate a newer version of the page upgrading the database, which makes older pages reload. The server has no
 	// newer version to offer, so the reloaded page shows a notice.
 	guest.eval(`window.e2eOld = true; indexedDB.open("tabraft", 1000); true`, nil)
-	waitText(t, guest, notice, "a newer tabraft has stored its data here", identityTimeout)
+	guest.find(notice).wantText("a newer tabraft has stored its data here")
 	var old bool
 	guest.eval(`window.e2eOld === true`, &old)
 	if old {

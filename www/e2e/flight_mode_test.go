@@ -36,7 +36,7 @@ func TestFlightMode(t *testing.T) {
 		l.use(tb, 1)
 	}
 	tabs[0].front() // a hidden page does not paint
-	waitText(t, tabs[0], notice, "BroadcastChannel", loadTimeout)
+	tabs[0].find(notice).wantText("BroadcastChannel")
 
 	leader := r.waitCluster(3, tabs...)
 	leader.startClose()

@@ -50,7 +50,7 @@ func TestLabKeepsWorkOfWhichItCannotStoreAVersion(t *testing.T) {
 	}
 	pressInVersions := func(label string) {
 		tb.fileMenu("Earlier versions")
-		tb.labPress("dialog.versions li:last-child", label)
+		tb.find("dialog.versions li:last-child").button(label).within(labBuildTimeout).click()
 	}
 	wantWork := func(after string) {
 		t.Helper()
@@ -71,15 +71,15 @@ func TestLabKeepsWorkOfWhichItCannotStoreAVersion(t *testing.T) {
 	} {
 		tb.eval(`document.querySelector(".notice-line > span").replaceChildren()`, nil)
 		overwrite()
-		waitText(t, tb, ".notice-line:not(.from-link)", "cannot keep a version of them: its storage or the disk is full",
-			loadTimeout)
+		tb.find(".notice-line:not(.from-link)").wantText("cannot keep a version of them: its storage or the disk is full")
+
 		wantWork(name)
 	}
 
 	pressInVersions("Compare")
-	waitText(t, tb, "dialog.changes", "mine.go (new)", loadTimeout)
+	tb.find("dialog.changes").wantText("mine.go (new)")
 	tb.eval(`document.querySelector("dialog.changes > div").shadowRoot.querySelector("button").click()`, nil)
-	waitText(t, tb, "dialog.changes", "Nothing was reverted", loadTimeout)
+	tb.find("dialog.changes").wantText("Nothing was reverted")
 	wantWork("a revert")
 	tb.eval(`document.querySelector("dialog.changes").close()`, nil)
 
@@ -95,7 +95,7 @@ func TestLabKeepsWorkOfWhichItCannotStoreAVersion(t *testing.T) {
 	tb.reload()
 	tb.waitVersion("skeleton")
 	tb.fileMenu("Earlier versions")
-	tb.labPress("dialog.versions li:first-child", "Restore")
+	tb.find("dialog.versions li:first-child").button("Restore").within(labBuildTimeout).click()
 	waitTrue(t, tb, "the work", loadTimeout, `lab.save().includes("three weeks")`)
 }
 
@@ -106,7 +106,7 @@ func TestTeacherIsWarnedWithoutSpace(t *testing.T) {
 	s, b := startServer(t), startBrowser(t, browserOptions{})
 	b.quota(strings.TrimSuffix(s.url, "/"), 32<<10)
 	teacher, _ := b.openClass(s.url)
-	waitText(t, teacher, "body", "This browser cannot store the class", loadTimeout)
+	teacher.find("body").wantText("This browser cannot store the class")
 }
 
 // When the disk runs low, Chromium deletes a site's databases, and keeps its localStorage.
@@ -129,22 +129,22 @@ func TestLabAfterItsDatabaseWasDeleted(t *testing.T) {
 	}
 
 	tb.writeWord("three weeks")
-	waitTrue(t, tb, "no notice on a first visit", loadTimeout, firstMatch(loss)+" === null")
+	tb.find(loss).wantCount(0)
 	evictWhileClosed()
-	waitText(t, tb, loss, "Your files were restored", loadTimeout)
+	tb.find(loss).wantText("Your files were restored")
 	tb.waitWord("three weeks")
 	tb.waitStored("three weeks")
 	wantReadable(t, tb, "lab, restored")
-	tb.labPress(loss, "Dismiss")
+	tb.find(loss).button("Dismiss").within(labBuildTimeout).click()
 
 	tb.clearSiteData("indexeddb")
 	tb.writeWord("while open")
-	waitText(t, tb, loss, "from before the deletion are gone", loadTimeout)
+	tb.find(loss).wantText("from before the deletion are gone")
 
-	tb.labPress(loss, "Dismiss")
+	tb.find(loss).button("Dismiss").within(labBuildTimeout).click()
 	tb.clearSiteData("local_storage,indexeddb")
 	tb.writeWord("while open, without a copy")
-	waitText(t, tb, loss, "from before the deletion are gone", loadTimeout)
+	tb.find(loss).wantText("from before the deletion are gone")
 
 	tb.fileMenu("the course's empty skeleton")
 	wantWithout("while open")
@@ -161,7 +161,7 @@ func TestLabAfterItsDatabaseWasDeleted(t *testing.T) {
 	tb.writeWord("too large")
 	evictWhileClosed()
 	wantWithout("too large")
-	waitText(t, tb, loss, "There was no room for a second copy", loadTimeout)
+	tb.find(loss).wantText("There was no room for a second copy")
 }
 
 // A page that thaws can get the result of a read whose transaction the browser has aborted since.
@@ -189,7 +189,7 @@ func TestAbortedTransactionLeavesTheSpareCopy(t *testing.T) {
 	}
 
 	tb.eval(`(aborts = Infinity), lab.write("stale.go", "package raft")`, nil)
-	waitText(t, tb, "body", "cannot store your work", loadTimeout)
+	tb.find("body").wantText("cannot store your work")
 	var spare string
 	tb.eval(`localStorage["tabraft.spare-copy"]`, &spare)
 	if !contains(spare, "three weeks") || contains(spare, "stale.go") {
@@ -250,8 +250,8 @@ func TestLabWithoutStorageDoesNotClaimToSave(t *testing.T) {
 	t.Parallel()
 	tb := startBrowser(t, browserOptions{}).openWith(startServer(t).url+"lab/",
 		openOptions{inject: "delete window.WebAssembly; delete window.indexedDB", server: "delete self.WebAssembly"})
-	waitText(t, tb, "body", "cannot store your work", loadTimeout)
-	if text := waitText(t, tb, "body", "The Go compiler failed", loadTimeout); contains(text, "is saved") {
+	tb.find("body").wantText("cannot store your work")
+	if text := tb.find("body").wantText("The Go compiler failed"); contains(text, "is saved") {
 		t.Errorf("the page says:\n%s", text)
 	}
 }

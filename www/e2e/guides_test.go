@@ -145,7 +145,7 @@ func TestSearchOfTheManual(t *testing.T) {
 	tb := startBrowser(t, browserOptions{}).open(staticFiles(t) + "docs/operate/cluster/")
 	waitTrue(t, tb, "the search field", loadTimeout, `document.querySelector("manual-search input") !== null`)
 	tb.press("/guarantees")
-	waitText(t, tb, "#search-results", "Guarantees and failure model", spreadTimeout)
+	tb.find("#search-results").wantText("Guarantees and failure model")
 	tb.press("\r")
-	waitText(t, tb, "main h1", "Guarantees", loadTimeout)
+	tb.find("main h1").wantText("Guarantees")
 }

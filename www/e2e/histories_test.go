@@ -13,13 +13,6 @@ import (
 
 // These tests play several visits to one room, on devices with separate browsers.
 
-// press clicks the visible button with the given label, as soon as there is one.
-func press(t *testing.T, tb *tab, label string) {
-	t.Helper()
-	waitTrue(t, tb, "the button "+label, gatherTimeout, fmt.Sprintf(`[...document.querySelectorAll("button")]
-		.some((b) => b.textContent === %q && !b.disabled && b.checkVisibility() && (b.click(), true))`, label))
-}
-
 // reactApp serves the React guide's files, with the running test's last code block as main.jsx. It returns the page's
 // address, and the results in the given guide's table. The page's cluster is window.tabraft.
 func reactApp(t *testing.T, guide string) (page string, rows [][]string) {
@@ -44,31 +37,31 @@ func TestReactGuide(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	page, rows := reactApp(t, "react.md")
-	sees := func(tb *tab, text string) *tab { t.Helper(); waitText(t, tb, "main", text, loadTimeout); return tb }
+	sees := func(tb *tab, text string) *tab { t.Helper(); tb.find("main").wantText(text); return tb }
 	const alone = "Matches: 11. Players: 1."
 	host := sees(startBrowser(t, browserOptions{}).open(page), alone)
 	link := host.state().Room.Link
 	first := sees(startBrowser(t, browserOptions{}).open(link), "Players: 2.")
 	second := startBrowser(t, browserOptions{}).open(link)
 	sees(first, rows[0][1])
-	press(t, host, "Take 3")
+	host.button("Take 3").click()
 	sees(first, rows[1][1])
 	first.reload()
 	sees(first, rows[2][1])
 	waitQuorum(t, 3, host, first, second)
 	host.close()
-	press(t, first, "Take 3")
-	press(t, second, "Take 3")
+	first.button("Take 3").click()
+	second.button("Take 3").click()
 	sees(first, rows[3][1])
-	press(t, first, "Skip the absent player")
-	press(t, sees(first, rows[4][1]), "Take 2")
+	first.button("Skip the absent player").click()
+	sees(first, rows[4][1]).button("Take 2").click()
 	sees(first, rows[5][1])
 
 	// The skipped player gets a seat again.
-	press(t, sees(host.browser.open(link), "You lose."), "Play again")
+	sees(host.browser.open(link), "You lose.").button("Play again").click()
 	const again = "Matches: 11. Players: 3."
 	sees(first, again)
-	press(t, first, "New room")
+	first.button("New room").click()
 	sees(first, alone).leaveBy("history.back()")
 	sees(first, again)
 
@@ -80,7 +73,7 @@ func TestReactGuide(t *testing.T) {
 
 	// A newer version stops this page's machine, which only Game learns of.
 	second.eval(`tabraft.machine("matches", { initial: {}, reduce: (game) => game, version: 2 }).ready`, nil)
-	if text := waitText(t, second, "main", "This page is out of date.", gatherTimeout); strings.Contains(text, "version") {
+	if text := second.find("main").wantText("This page is out of date."); strings.Contains(text, "version") {
 		t.Errorf("a player reads %q", text)
 	}
 
@@ -90,10 +83,10 @@ func TestReactGuide(t *testing.T) {
 	leaveBeforeGuest(t, first, second)
 	host = sees(first.browser.open(page), "Matches: 11.")
 	link = host.state().Room.Link
-	press(t, host, "New room")
+	host.button("New room").click()
 	waitTrue(t, host, "another room", loadTimeout,
 		fmt.Sprintf("![undefined, %q].includes(tabraft?.state().room.link)", link))
-	press(t, sees(host, alone), "Take 3")
+	sees(host, alone).button("Take 3").click()
 	sees(host, "Matches: 8.")
 }
 
@@ -101,12 +94,12 @@ func TestRecoveryGuideInReact(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	page, rows := reactApp(t, "recovery.md")
-	sees := func(tb *tab, text string) { t.Helper(); waitText(t, tb, "main", text, loadTimeout) }
+	sees := func(tb *tab, text string) { t.Helper(); tb.find("main").wantText(text) }
 	add := func(tb *tab, item string) {
 		t.Helper()
 		sees(tb, "List:")
 		tb.eval(fmt.Sprintf(`document.querySelector("input").value = %q`, item), nil)
-		press(t, tb, "Add")
+		tb.button("Add").click()
 		sees(tb, item)
 	}
 
@@ -127,7 +120,7 @@ func TestRecoveryGuideInReact(t *testing.T) {
 	guest.reload()
 	sees(guest, rows[1][1])
 	sees(guest, rows[2][1])
-	press(t, guest, "Continue")
+	guest.button("Continue").click()
 	add(guest, "Tuesday")
 	sees(guest, rows[3][1])
 	guest.reload()
@@ -140,7 +133,7 @@ func TestRecoveryGuideInReact(t *testing.T) {
 	sees(host, "Another list: Monday, Tuesday")
 	add(host, "Saturday")
 	sees(guest, rows[4][1]+", Saturday")
-	press(t, guest, "Use that one")
+	guest.button("Use that one").click()
 	sees(guest, rows[5][1])
 	guest.reload()
 	sees(guest, rows[5][1])
@@ -229,21 +222,21 @@ func TestFirstPageOffersBothVersions(t *testing.T) {
 	second.close()
 	for i, color := range []string{"green", "blue"} {
 		tb := browsers[i].open(link)
-		press(t, tb, "Continue without them…")
-		press(t, tb, "Force a new cluster")
+		tb.button("Continue without them…").click()
+		tb.button("Force a new cluster").click()
 		c.waitLeader(identityTimeout, 1, tb)
 		tb.eval(fmt.Sprintf(`tabraft.put("color", %q)`, color), nil)
 		tb.close()
 	}
 	first, second = browsers[0].open(link), browsers[1].open(link)
-	press(t, first, "Choose a version…")
-	waitText(t, first, "tabraft-conflict section:last-child", "color = blue", gatherTimeout)
+	first.button("Choose a version…").click()
+	first.find("tabraft-conflict section:last-child").wantText("color = blue")
 	first.eval(`tabraft.put("unseen", "yes")`, nil)
-	first.click("tabraft-conflict section:last-child .danger")
-	waitText(t, first, "tabraft-conflict [role=alert]", "Nothing was chosen", gatherTimeout)
-	waitText(t, first, "tabraft-conflict section:first-child", "unseen = yes", gatherTimeout)
-	first.click("tabraft-conflict section:last-child .danger")
-	waitText(t, first, "tabraft-anew .note", "Another version of this room was chosen", gatherTimeout)
+	first.find("tabraft-conflict section:last-child .danger").click()
+	first.find("tabraft-conflict [role=alert]").wantText("Nothing was chosen")
+	first.find("tabraft-conflict section:first-child").wantText("unseen = yes")
+	first.find("tabraft-conflict section:last-child .danger").click()
+	first.find("tabraft-anew .note").wantText("Another version of this room was chosen")
 	c.waitLeader(identityTimeout, 2, first, second)
 	waitTrue(t, first, "both versions", spreadTimeout, `Promise.all([tabraft.entries(),
 		tabraft.read(tabraft.state().kept[0].id)]).then(([now, old]) => now.color === "blue" && old.color === "green")`)

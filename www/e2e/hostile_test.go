@@ -73,7 +73,7 @@ func wantHarmless(t *testing.T, before resourceUse, tabs []*tab) {
 	}
 	for _, tb := range tabs {
 		tb.front() // a hidden page does not paint
-		waitText(t, tb, "tabraft-facts", "refused", spreadTimeout)
+		tb.find("tabraft-facts").wantText("refused")
 	}
 }
 

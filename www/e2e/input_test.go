@@ -49,7 +49,7 @@ func TestPageSaysWhyItCannotStart(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			tb := r.openWith(r.server.url+c.fragment, c.lacks)
-			t.Log(waitText(t, tb, notice, c.words, loadTimeout))
+			t.Log(tb.find(notice).wantText(c.words))
 			if c.fragment != "" {
 				if s := tb.state(); s.Role != "stopped" || !contains(s.Reason, c.words) || s.Problem == "" {
 					t.Errorf("the role is %q, the problem %q, the reason %q", s.Role, s.Problem, s.Reason)

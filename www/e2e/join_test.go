@@ -50,7 +50,7 @@ func TestJoinedPageRecovers(t *testing.T) {
 	// The page comes back from the back-forward cache.
 	first.eval(`addEventListener("pageshow", ({ persisted }) => { window.persisted = persisted; })`, nil)
 	first.leaveBy(`location = "todo.html"`)
-	waitText(t, first, "h1", "To do", loadTimeout)
+	first.find("h1").wantText("To do")
 	first.leaveBy("history.back()")
 	waitTrue(t, first, "the page to come back from the cache", loadTimeout, "window.persisted === true")
 	c.waitLeader(identityTimeout, 1, first)

@@ -166,17 +166,6 @@ func (tb *tab) printedOutput(test, words string) (output string) {
 	return output
 }
 
-// labPress presses a button whose text begins with name, within the elements that match the
-// selector scope.
-func (p *pageAPI) labPress(scope, name string) {
-	p.t.Helper()
-	waitTrue(p.t, p.tab, "the button "+name, labBuildTimeout, fmt.Sprintf(`(() => {
-		const b = [...document.querySelectorAll(%q)].find((b) => b.textContent.startsWith(%q) && !b.disabled && !b.hidden);
-		b?.click();
-		return b !== undefined;
-	})()`, scope+" button", name))
-}
-
 // selectTest clicks the test with the given name in the lab's list of tests.
 func (p *pageAPI) selectTest(name string) {
 	p.t.Helper()
@@ -265,7 +254,7 @@ func main() {
 // runLabTest runs one test and waits for its end.
 func (p *pageAPI) runLabTest(test string) labRow {
 	p.t.Helper()
-	p.labPress("#test-"+test, "Run")
+	p.find("#test-" + test).button("Run").within(labBuildTimeout).click()
 	return p.waitLabTest(test)
 }
 

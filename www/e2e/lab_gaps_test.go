@@ -20,8 +20,8 @@ func TestEveryGapOnASmallLaptop(t *testing.T) {
 		if part, ok := firstGaps[gap]; ok {
 			tb.openPart(part)
 		}
-		tb.clickText(".gaps button", strconv.Itoa(gap))
-		waitText(t, tb, ".rows h2", fmt.Sprintf("Gap %d must", gap), spreadTimeout)
+		tb.find(".gaps").button(strconv.Itoa(gap)).click()
+		tb.find(".rows h2").wantText(fmt.Sprintf("Gap %d must", gap))
 		wantWhole(t, tb, ".rows > button, .rows tbody tr:nth-child(-n+6)")
 		waitTrue(t, tb, fmt.Sprintf("the picture of gap %d to match its caption", gap), stageTimeout, `(() => {
 			const frame = document.querySelector(".expected iframe");
@@ -53,15 +53,15 @@ func TestGapsOfAStudentWhoLeavesThePath(t *testing.T) {
 	t.Parallel()
 	site := staticFiles(t)
 	tb := startBrowser(t, browserOptions{}).openLab(site)
-	tb.labPress(".controls", "Check gap 1")
-	waitText(t, tb, ".rows h2", "Gap 1: 2 of 7 cases fail.", labRunTimeout)
+	tb.find(".controls").button("Check gap 1").within(labBuildTimeout).click()
+	tb.find(".rows h2").wantText("Gap 1: 2 of 7 cases fail.")
 	tb.eval(`lab.write("crash.go", 'package raft\n\nimport "log"\n\n' +
 		'func exit() bool { log.Fatal("no vote"); return false }\n\nfunc again() bool { return !again() }\n')`, nil)
 	reasons := map[string]string{"exit()": "exits after printing “no vote”", "again()": "keeps calling itself"}
 	for call, why := range reasons {
 		tb.replaceInFiles(`/grant := .*/`, "grant := "+call)
-		tb.labPress(".controls", "Check gap 1")
-		waitText(t, tb, ".rows[data-state=wrong] .why", why, labBuildTimeout)
+		tb.find(".controls").button("Check gap 1").within(labBuildTimeout).click()
+		tb.find(".rows[data-state=wrong] .why").within(labBuildTimeout).wantText(why)
 	}
 	tb.replaceInFiles(`/grant := .*/`,
 		"grant := args.Term == rf.currentTerm && (rf.votedFor == nobody || rf.votedFor == args.CandidateId)")
@@ -76,7 +76,7 @@ func TestGapsOfAStudentWhoLeavesThePath(t *testing.T) {
 	} {
 		other := startBrowser(t, browserOptions{}).openLab(site)
 		open(other)
-		waitText(t, other, ".rows[data-state=wrong] h2", "Gap 2: 2 of 5 cases fail.", labBuildTimeout)
+		other.find(".rows[data-state=wrong] h2").within(labBuildTimeout).wantText("Gap 2: 2 of 5 cases fail.")
 		other.waitGaps("✓ When to vote, 2 A new term, 3 Count the votes")
 		wantReadable(t, other, "lab, opened work")
 		other.browser.close()

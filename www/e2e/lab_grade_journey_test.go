@@ -19,11 +19,11 @@ import (
 
 // handInPartE solves the remaining gaps of part E, and saves the file. The teacher grades it as the course plan says.
 func handInPartE(t *testing.T, tb *tab) {
-	tb.clickText(".path .gaps button", "15")
-	waitText(t, tb, ".path", "Gap 15", loadTimeout)
+	tb.find(".path .gaps").button("15").click()
+	tb.find(".path").wantText("Gap 15")
 	tb.pasteIntoEditor(sample.Page(t, "../..", gaps.Plain)["kvraft/server.go"])
 	tb.pressCtrlEnter()
-	waitText(t, tb, ".rows h2", "Gap 15 passes all", labBuildTimeout)
+	tb.find(".rows h2").within(labBuildTimeout).wantText("Gap 15 passes all")
 
 	class := t.TempDir()
 	tb.saveAsFile(filepath.Join(class, "submissions", "Student A_7_assignsubmission_file"))
@@ -61,8 +61,8 @@ func (tb *tab) saveAsFile(folder string) {
 	mustCall(tb, cdpbrowser.SetDownloadBehavior, cdpbrowser.SetDownloadBehaviorParams{
 		Behavior: cdpbrowser.SetDownloadBehaviorBehaviorAllow, DownloadPath: folder,
 	})
-	tb.clickText(".file-menu button", "File")
-	tb.clickText("[role=menuitem]", "Save as a file")
+	tb.find(".file-menu").button("File").click()
+	tb.find("[role=menuitem]").named("Save as a file").click()
 	waitFor(tb.t, "the saved file", loadTimeout, func() error {
 		_, err := os.Stat(filepath.Join(folder, "myraft.txtar")) // the browser renames it when it is complete
 		return err

@@ -50,11 +50,11 @@ func TestLabPageHelpsWithCommonMistakes(t *testing.T) {
 	}
 
 	tb.eval(`lab.write("say.go", "package raft\n\nfunc say() {\n\tfmt.Println(1)\n\tfmt.Println(2)\n}\n"); 0`, nil)
-	text := waitText(t, tb, ".problems", `import "fmt"`, labBuildTimeout)
+	text := tb.find(".problems").within(labBuildTimeout).wantText(`import "fmt"`)
 	if n := strings.Count(text, "fmt"); n != 2 {
 		t.Errorf("one missing import is explained like this:\n%s", text)
 	}
-	tb.labPress(".problems", "Add the import")
+	tb.find(".problems").button("Add the import").within(labBuildTimeout).click()
 	// The page type-checks the files, and also builds them once its compiler has loaded. The status shows whichever of
 	// the two finishes last.
 	waitTrue(t, tb, "files without a mistake", labBuildTimeout,
@@ -79,18 +79,18 @@ func TestLabPageHelpsWithCommonMistakes(t *testing.T) {
 	if !strings.Contains(output, "first\nsecond\nthird\n") {
 		t.Errorf("the output is out of order:\n%s", output)
 	}
-	tb.labPress("#test-InitialElection2A", "What happened?")
-	waitText(t, tb, "#test-InitialElection2A .trace", "requests votes for term 1", labRunTimeout)
-	waitText(t, tb, "#test-InitialElection2A h4", "Your variables", labBuildTimeout) // the recording changes the rows
+	tb.find("#test-InitialElection2A").button("What happened?").within(labBuildTimeout).click()
+	tb.find("#test-InitialElection2A .trace").wantText("requests votes for term 1")
+	tb.find("#test-InitialElection2A h4").within(labBuildTimeout).wantText("Your variables") // the recording changes the rows
 	waitFor(t, "a step with a delivered message", spreadTimeout, func() error {
 		tb.press(kb.ArrowDown)
 		return tb.tryEval(`if (document.querySelector("#test-InitialElection2A .message").hidden) throw new Error("not yet")`, nil)
 	})
-	waitText(t, tb, "#test-InitialElection2A .values", "votedFor", labRunTimeout)
-	tb.labPress("#test-InitialElection2A .message", "Or never?")
-	waitText(t, tb, "#test-InitialElection2A h3", "Still passes if", labRunTimeout)
+	tb.find("#test-InitialElection2A .values").wantText("votedFor")
+	tb.find("#test-InitialElection2A .message").button("Or never?").within(labBuildTimeout).click()
+	tb.find("#test-InitialElection2A h3").wantText("Still passes if")
 	tb.press(kb.Escape)
-	waitText(t, tb, "#test-InitialElection2A h3", "Your Raft passes", labRunTimeout)
+	tb.find("#test-InitialElection2A h3").wantText("Your Raft passes")
 	tb.press(kb.Escape)
 	insertLines(t, tb)
 
@@ -105,7 +105,7 @@ func TestLabPageHelpsWithCommonMistakes(t *testing.T) {
 		t.Errorf("an endless loop: %+v, %v", looped, err)
 	}
 	_, line, _ := strings.Cut(looped.Place, ":")
-	waitText(t, tb, "#test-InitialElection2A > .actions", "Go to ticker, line "+line, labRunTimeout)
+	tb.find("#test-InitialElection2A > .actions").wantText("Go to ticker, line " + line)
 	continueWithDatabase(t, tb)
 }
 
@@ -114,7 +114,7 @@ func insertLines(t *testing.T, tb *tab) {
 	t.Helper()
 	const lines = "// one\n\t// two\n\n// three"
 	tb.eval(`lab.write("lines.go", "package raft\n\n// a\n// b\n\n// c\n// d\n")`, nil)
-	tb.labPress(".files", "lines.go")
+	tb.find(".files").button("lines.go").within(labBuildTimeout).click()
 	tb.press(kb.ArrowDown + kb.ArrowDown)
 	for range 2 {
 		mustCall(tb, input.DispatchKeyEvent, input.DispatchKeyEventParams{
@@ -132,16 +132,16 @@ func insertLines(t *testing.T, tb *tab) {
 func continueWithDatabase(t *testing.T, tb *tab) {
 	t.Helper()
 	tb.writeFiles("", goFiles(t, textbook), "package textbook", "package raft")
-	tb.labPress(".chapters", "Database")
-	waitText(t, tb, "dialog .introduction", "linearizable", loadTimeout)
+	tb.find(".chapters").button("Database").within(labBuildTimeout).click()
+	tb.find("dialog .introduction").wantText("linearizable")
 	wantReadable(t, tb, "lab, introduction")
-	tb.labPress("dialog", "Go to the code")
+	tb.find("dialog").button("Go to the code").within(labBuildTimeout).click()
 	tb.waitGaps("10 Find the leader, 11 Answer the right client")
 	tb.pressCtrlEnter()
 	if r := tb.waitLabTest("Basic4A"); r.State != "failed" || !contains(r.Line, "client 0 has waited") {
 		t.Errorf("the test of the first open gap %s: %s", r.State, r.Line)
 	}
-	waitText(t, tb, "#test-Basic4A > .actions", "Go to gap 10: Find the leader", labRunTimeout)
+	tb.find("#test-Basic4A > .actions").wantText("Go to gap 10: Find the leader")
 	wantReadable(t, tb, "lab, part E")
 	tb.writeService()
 	for _, test := range []string{"OnePartition4A", "SnapshotSize4B"} {
@@ -152,7 +152,7 @@ func continueWithDatabase(t *testing.T, tb *tab) {
 	// Opening part F (shards) keeps the database's files and test results.
 	tb.eval(`window.database = lab.save(); location.hash = "#part=F"`, nil)
 	tb.waitGaps("16 Move the shards")
-	tb.labPress("dialog", "Go to the code")
+	tb.find("dialog").button("Go to the code").within(labBuildTimeout).click()
 	tb.eval(`location.hash = "#part=E"`, nil)
 	waitTrue(t, tb, "the database and its results", loadTimeout,
 		`lab.save().startsWith(database) && document.querySelector("[aria-label='OnePartition4A: passed']") !== null`)

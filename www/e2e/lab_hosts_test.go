@@ -36,10 +36,10 @@ func TestHostsGiveTheSameVerdict(t *testing.T) {
 		check(input, "lab run on the archive", verdictOfRun(t, archive))
 		page.dropFile(input.Name+".zip", input.Files.Zip(t))
 		if input.Verdict == "" {
-			waitText(t, page, ".notice-line", "raft_backup", loadTimeout)
+			page.find(".notice-line").wantText("raft_backup")
 			continue
 		}
-		waitText(t, page, ".notice-line", "This is "+input.Name+".zip.", loadTimeout)
+		page.find(".notice-line").wantText("This is " + input.Name + ".zip.")
 		check(input, "the archive in the page", page.verdict())
 		url, server := startLab(t, folder)
 		served := b.openLab(url)

@@ -21,7 +21,7 @@ func TestLabHandlesCommonEditingHabits(t *testing.T) {
 	var dialog bool
 	tb.eval(`document.querySelector("code-editor").dispatchEvent(new KeyboardEvent("keydown",
 		{ key: "s", ctrlKey: true, bubbles: true, cancelable: true }))`, &dialog)
-	waitText(t, tb, ".notice-line", "saved in this browser", loadTimeout)
+	tb.find(".notice-line").wantText("saved in this browser")
 	if dialog {
 		t.Error("Ctrl-S also opens the browser's dialog")
 	}
@@ -31,8 +31,8 @@ func TestLabHandlesCommonEditingHabits(t *testing.T) {
 		window.typed = text;
 		lab.write(name, text.replace("return rf\n", "ok\u00a0：= “ok”；_\u200b = ok\n\treturn rf\n"));
 	})()`, nil)
-	waitText(t, tb, ".problems", "Chinese, Japanese or Korean keyboard", labRunTimeout)
-	tb.labPress(".problems", "Replace with ASCII")
+	tb.find(".problems").wantText("Chinese, Japanese or Korean keyboard")
+	tb.find(".problems").button("Replace with ASCII").within(labBuildTimeout).click()
 	var problems string
 	const build = `lab.build().then((problems) => problems.map(({ message }) => message).join())`
 	must.Succeed(t, tb.evalWithin(labBuildTimeout, build, &problems))
@@ -48,7 +48,7 @@ func TestLabHandlesCommonEditingHabits(t *testing.T) {
 		[...document.querySelectorAll(".files button")].find(({ textContent }) => textContent === mine.name).click();
 		lab.write(mine.name, lab.files().map(({ text }) => text).join("\n"));
 	})()`, nil)
-	waitText(t, tb, ".notice-line", "is a complete Raft", loadTimeout)
+	tb.find(".notice-line").wantText("is a complete Raft")
 	tb.eval(`lab.write(mine.name, mine.text); 0`, nil)
 	waitTrue(t, tb, "the question to end", loadTimeout, `document.querySelector(".notice-line").hidden`)
 	tb.writeFiles("kvraft/", map[string]string{"server.go": "package kvraft // my work\n"})
@@ -63,12 +63,12 @@ func TestLabHandlesCommonEditingHabits(t *testing.T) {
 	if !strings.Contains(notice, "Opening raft.go") {
 		t.Errorf("during the import, the notice is %q", notice)
 	}
-	waitText(t, tb, ".notice-line", "raft.go is a complete Raft", loadTimeout)
-	tb.labPress(".notice-line", "Replace the other files")
-	waitText(t, tb, ".notice-line", "This is raft.go. Your previous work is under File", loadTimeout)
+	tb.find(".notice-line").wantText("raft.go is a complete Raft")
+	tb.find(".notice-line").button("Replace the other files").within(labBuildTimeout).click()
+	tb.find(".notice-line").wantText("This is raft.go. Your previous work is under File")
 	const hasService = `lab.save().includes("// my work")`
 	waitTrue(t, tb, "the service to stay beside the new Raft", loadTimeout, hasService)
-	tb.labPress(".notice-line", "Remove them")
+	tb.find(".notice-line").button("Remove them").within(labBuildTimeout).click()
 	waitTrue(t, tb, "the service to be removed", loadTimeout, "!"+hasService)
 	must.Succeed(t, tb.evalWithin(labBuildTimeout, build, &problems))
 	if problems != "" {
@@ -99,13 +99,13 @@ func importBesideOldService(t *testing.T, tb *tab, raft string) {
 		"kvsrv1/rpc/rpc.go": "package rpc\n",
 		"unused/unused.go":  "package unused\n",
 	})
-	tb.labPress(".parts .segments", "Part C")
+	tb.find(".parts .segments").button("Part C").within(labBuildTimeout).click()
 	tb.dropFile("course.zip", sample.Files{
 		"src/go.mod": "module 6.5840\n", "src/raft/consensus.go": raft, "src/raft/aid.go": "package raft\n",
 	}.Zip(t))
 	tb.waitFiles("aid.go consensus.go persister.go kvraft1/server.go kvsrv1/rpc/rpc.go")
-	waitText(t, tb, ".files [aria-selected=true]", "consensus.go", loadTimeout)
-	waitText(t, tb, ".start .run", "Run part A", loadTimeout)
+	tb.find(".files [aria-selected=true]").wantText("consensus.go")
+	tb.find(".start .run").wantText("Run part A")
 	var problems []object
 	must.Succeed(t, tb.evalWithin(labBuildTimeout, "lab.build()", &problems))
 	if len(problems) > 0 {

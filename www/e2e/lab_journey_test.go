@@ -24,13 +24,13 @@ func TestJourneyOfAStudent(t *testing.T) {
 	followLessonToLab(t, tb)
 	solveFirstGap(t, tb)
 	tooEarly := tb.runInTabs()
-	waitText(t, tooEarly, "body", "Gap 3 is unsolved", loadTimeout)
+	tooEarly.find("body").wantText("Gap 3 is unsolved")
 	tooEarly.close()
 	tb.front()
 
-	tb.clickText(".file-menu button", "File")
-	tb.clickText("[role=menuitem]", "the course's empty skeleton")
-	waitText(t, tb, ".task", "Part A: leader election", loadTimeout)
+	tb.find(".file-menu").button("File").click()
+	tb.find("[role=menuitem]").named("the course's empty skeleton").click()
+	tb.find(".task").wantText("Part A: leader election")
 	wantShown(t, tb, true, besidesTheGap...)
 
 	// The first draft has a field that Go does not send.
@@ -38,38 +38,39 @@ func TestJourneyOfAStudent(t *testing.T) {
 	raft := strings.Replace(persisting, "rf.persister.Save(buf.Bytes(), rf.snapshot)", "", 1)
 	tb.pasteIntoEditor(strings.ReplaceAll(raft, "VoteGranted", "voteGranted"))
 	tb.pressCtrlEnter()
-	waitText(t, tb, "lab-test:not([hidden]) .verdict", "voteGranted of RequestVoteReply starts with a lower-case",
-		labBuildTimeout)
-	waitText(t, tb, ".chain", "declares", labBuildTimeout)
+	tb.find("lab-test:not([hidden]) .verdict").within(
+		labBuildTimeout).wantText("voteGranted of RequestVoteReply starts with a lower-case")
+
+	tb.find(".chain").within(labBuildTimeout).wantText("declares")
 	tb.waitInEditor(".cm-line.current", "voteGranted")
 	wantReadable(t, tb, "lower-case field")
-	tb.clickText("lab-test:not([hidden]) button", "← All tests")
+	tb.find("lab-test:not([hidden])").button("← All tests").click()
 
 	tb.pasteIntoEditor(raft)
 	tb.pressCtrlEnter()
-	tb.clickText("button.next", "Next: part B")
-	waitText(t, tb, ".task", "Part B: log replication", loadTimeout)
+	tb.find("button.next").named("Next: part B").click()
+	tb.find(".task").wantText("Part B: log replication")
 	waitTrue(t, tb, "no card of part A", loadTimeout, `!document.querySelector("lab-test:not([hidden])")`)
 	tb.openPart("Database")
 	tb.openPart("Shards")
-	tb.clickText(".chapters button", "Raft")
-	tb.clickText(".parts .segments button", "Part B")
-	tb.clickText("lab-tests .start button.run", "Run")
-	inTabs := tb.waitClickable(".in-tabs button", "Run it in tabs")
+	tb.find(".chapters").button("Raft").click()
+	tb.find(".parts .segments").button("Part B").click()
+	tb.find("lab-tests .start button.run").named("Run").click()
+	inTabs := tb.find(".in-tabs").button("Run it in tabs").within(labBuildTimeout)
 	followRoomWithoutPersistence(t, tb.clickToOpen(inTabs))
 
 	tb.front()
 	tb.pasteIntoEditor(persisting)
-	tb.clickText("header summary", "More")
-	followRoomWithPersistence(t, tb.clickToOpen(tb.waitClickable("header button", "Run it in tabs")))
+	tb.find("header").button("More").click()
+	followRoomWithPersistence(t, tb.clickToOpen(tb.find("header").button("Run it in tabs")))
 
 	// The service's Clerk does not fail over yet, and the page shows where to go on.
 	tb.front()
-	tb.clickText(".chapters button", "Database")
-	waitText(t, tb, ".path", "Gap 10: Find the leader", loadTimeout)
+	tb.find(".chapters").button("Database").click()
+	tb.find(".path").wantText("Gap 10: Find the leader")
 	tb.press("ck.leader = (ck.leader + 1) % len(ck.servers)")
 	tb.pressCtrlEnter()
-	waitText(t, tb, ".rows", "Gap 10 passes all 4 cases", labBuildTimeout)
+	tb.find(".rows").within(labBuildTimeout).wantText("Gap 10 passes all 4 cases")
 	checkReadOnOwnRaft(t, tb, raft)
 	handInPartE(t, tb)
 }
@@ -80,7 +81,7 @@ func checkReadOnOwnRaft(t *testing.T, tb *tab, raft string) {
 	own := strings.ReplaceAll(raft, "currentTerm", "era") + "\nfunc (rf *Raft) Own() {}\n"
 	tb.eval(fmt.Sprintf(`lab.write("raft.go", %q)`, own), nil)
 	tb.eval(`window.starter = lab.files().find(({ name }) => name === "kvraft/server.go").text`, nil)
-	tb.clickText(".path .gaps button", "13")
+	tb.find(".path .gaps").button("13").click()
 	const read = `reply.Err = kv.execute(Op{Request: args.Request, Kind: "Get", Key: args.Key})`
 	for _, c := range []struct{ answer, verdict string }{
 		{"_, " + read, "Gap 13: "},
@@ -89,7 +90,7 @@ func checkReadOnOwnRaft(t *testing.T, tb *tab, raft string) {
 	} {
 		tb.eval(fmt.Sprintf(`lab.write("kvraft/server.go", starter.replace(/if _, leads[^]*?, OK/, %q))`, c.answer), nil)
 		tb.eval("void lab.build()", nil)
-		waitText(t, tb, ".rows h2", c.verdict, labBuildTimeout)
+		tb.find(".rows h2").within(labBuildTimeout).wantText(c.verdict)
 	}
 	wantReadable(t, tb, "unchecked gap")
 }
@@ -104,15 +105,15 @@ const (
 // server that moves forgets its log.
 func followRoomWithoutPersistence(t *testing.T, host *tab) {
 	host.front()
-	waitText(t, host, roomBanner, "is the leader of term", labBuildTimeout)
-	waitText(t, host, "h1", "Your Raft", loadTimeout)
+	host.find(roomBanner).within(labBuildTimeout).wantText("is the leader of term")
+	host.find("h1").wantText("Your Raft")
 	wantSteadyRows(t, host)
 	tabs := openTabForEachServer(t, host)
 	last := tabs[2]
-	if text := waitText(t, last, roomBanner, "Send a command", labBuildTimeout); contains(text, "persisted") {
+	if text := last.find(roomBanner).within(labBuildTimeout).wantText("Send a command"); contains(text, "persisted") {
 		t.Errorf("the banner reports its own instruction: %s", text)
 	}
-	last.clickText(roomButton, "Send a command")
+	last.find(roomButton).named("Send a command").click()
 	last.repeatUntilDrawn("hello")
 	waitTrue(t, last, "no check mark for a command that was only accepted", loadTimeout, `getComputedStyle(
 		document.querySelector("tabraft-console [data-kind=done] .answer"), "::before").content === "none"`)
@@ -127,7 +128,7 @@ func followRoomWithoutPersistence(t *testing.T, host *tab) {
 // followRoomWithPersistence does the same for a Raft whose log moves with its server.
 func followRoomWithPersistence(t *testing.T, host *tab) {
 	host.front()
-	host.clickText(roomButton, "Send a command")
+	host.find(roomButton).named("Send a command").click()
 	host.repeatUntilDrawn("hello")
 	for _, tb := range loseAndRegainLeader(t, openTabForEachServer(t, host)) {
 		tb.close()
@@ -138,7 +139,7 @@ func openTabForEachServer(t *testing.T, host *tab) []*tab {
 	tabs := []*tab{host}
 	for _, seat := range []string{"S1", "S2"} {
 		from := tabs[len(tabs)-1]
-		waitText(t, from, bannerStep, "Give each server a tab", labBuildTimeout)
+		from.find(bannerStep).within(labBuildTimeout).wantText("Give each server a tab")
 		tabs = append(tabs, from.openRoomTab("Open a tab for "+seat))
 	}
 	return tabs
@@ -146,7 +147,7 @@ func openTabForEachServer(t *testing.T, host *tab) []*tab {
 
 // openRoomTab presses the banner's button, and returns the new tab once its server runs.
 func (tb *tab) openRoomTab(label string) *tab {
-	opened := tb.clickToOpen(tb.waitClickable(roomButton, label))
+	opened := tb.clickToOpen(tb.find(roomButton).named(label))
 	opened.front()
 	waitFor(tb.t, "the new tab's server", labBuildTimeout, func() error {
 		_, err := opened.labRaft()
@@ -159,13 +160,13 @@ func (tb *tab) openRoomTab(label string) *tab {
 func loseAndRegainLeader(t *testing.T, tabs []*tab) []*tab {
 	tabs = closeLeader(t, tabs)
 	survivor := tabs[0]
-	if text := waitText(t, survivor, roomBanner, "Send another command", labRunTimeout); contains(text, "enough") {
+	if text := survivor.find(roomBanner).wantText("Send another command"); contains(text, "enough") {
 		t.Errorf("before two servers have committed anything, the banner says: %s", text)
 	}
-	waitText(t, survivor, roomBanner, "“hello” has survived", labRunTimeout)
-	survivor.clickText(roomButton, "Send another command")
+	survivor.find(roomBanner).wantText("“hello” has survived")
+	survivor.find(roomButton).named("Send another command").click()
 	survivor.repeatUntil("world", `document.querySelector("section.trouble").textContent.includes("enough to commit")`)
-	waitText(t, survivor, bannerStep, "Reopen S", labRunTimeout)
+	survivor.find(bannerStep).wantText("Reopen S")
 	waitTrue(t, survivor, "the closed server to lack the command", loadTimeout,
 		`!!document.querySelector('cluster-ring [data-role="down"] [data-mark="missing"]')`)
 	wantReadable(t, survivor, "own Raft without its leader")
@@ -175,7 +176,7 @@ func loseAndRegainLeader(t *testing.T, tabs []*tab) []*tab {
 	tabs = append(tabs, reopened)
 	for _, tb := range tabs {
 		tb.front()
-		waitText(t, tb, bannerStep, "Go on in the lab", labRunTimeout)
+		tb.find(bannerStep).wantText("Go on in the lab")
 	}
 	return tabs
 }
@@ -187,7 +188,7 @@ func closeLeader(t *testing.T, tabs []*tab) []*tab {
 	waitFor(t, "a tab that asks to be closed", labRunTimeout, func() error {
 		for _, leader = range tabs {
 			leader.front()
-			if text, _ := leader.text(bannerStep); contains(text, "Close this tab") {
+			if text, _ := leader.find(bannerStep).tryText(); contains(text, "Close this tab") {
 				return nil
 			}
 		}
@@ -197,7 +198,7 @@ func closeLeader(t *testing.T, tabs []*tab) []*tab {
 	tabs = except(tabs, leader)
 	survivor := tabs[0]
 	survivor.front()
-	waitText(t, survivor, "cluster-ring", "away", labRunTimeout)
+	survivor.find("cluster-ring").wantText("away")
 	var wasLeader bool
 	survivor.eval(`room.state().seats.some(({ up, digest }) => !up && digest.raft.leader)`, &wasLeader)
 	if wasLeader {
@@ -212,7 +213,7 @@ func forwardCommand(t *testing.T, tabs []*tab) {
 		for _, tb := range tabs { // on a busy machine, the leader may have changed
 			if own, err := tb.labRaft(); err == nil && !own.Leader {
 				tb.front()
-				tb.click("#command")
+				tb.find("#command").click()
 				tb.press("two" + kb.Enter)
 				return tb.tryEval(`(async () => {
 					const last = () => document.querySelector("tabraft-console .item:last-child");
@@ -229,7 +230,7 @@ func forwardCommand(t *testing.T, tabs []*tab) {
 // wantSteadyRows checks that the last server's row stays in place while the open row above it crashes and restarts, and
 // while the banner grows.
 func wantSteadyRows(t *testing.T, tb *tab) {
-	tb.clickText("lab-seat summary", "S1")
+	tb.find("lab-seat").button("S1").click()
 	tb.eval(`{
 		const top = () => Math.round(document.querySelector("lab-seat:last-child").getBoundingClientRect().top);
 		window.tops = new Set([top()]);
@@ -237,9 +238,9 @@ func wantSteadyRows(t *testing.T, tb *tab) {
 		const observer = new ResizeObserver(() => tops.add(top()));
 		for (const part of document.querySelectorAll("lab-seat, section.trouble")) observer.observe(part);
 	}`, nil)
-	tb.clickText("lab-seat [open] button", "Crash")
-	tb.clickText("lab-seat [open] button", "Restart")
-	waitText(t, tb, "lab-seat [open] .facts", "AppendEntries", labRunTimeout)
+	tb.find("lab-seat [open]").button("Crash").click()
+	tb.find("lab-seat [open]").button("Restart").click()
+	tb.find("lab-seat [open] .facts").wantText("AppendEntries")
 	var tops []int
 	tb.eval(`(async () => {
 		const line = document.querySelector(".trouble .notice-line");
@@ -252,11 +253,11 @@ func wantSteadyRows(t *testing.T, tb *tab) {
 	if slices.Max(tops)-slices.Min(tops) > 1 {
 		t.Errorf("the last server's row has stood at %v", tops)
 	}
-	tb.clickText("lab-seat summary", "S2")
+	tb.find("lab-seat").button("S2").click()
 	waitTrue(t, tb, "the row above to stay open", spreadTimeout,
 		`document.querySelectorAll("lab-seat [open]").length === 2`)
 	for _, seat := range []string{"S2", "S1"} {
-		tb.clickText("lab-seat summary", seat)
+		tb.find("lab-seat").button(seat).click()
 	}
 }
 
@@ -282,7 +283,7 @@ func (tb *tab) repeatUntil(command, condition string) {
 		if err := tb.tryEval(holdsSoon, &holds); err != nil || holds {
 			return err
 		}
-		tb.click("#command")
+		tb.find("#command").click()
 		tb.press(command + kb.Enter)
 		return fmt.Errorf("this is false: %s", condition)
 	})
@@ -291,15 +292,15 @@ func (tb *tab) repeatUntil(command, condition string) {
 // openPart looks at another part of the lab, and closes its introduction.
 func (tb *tab) openPart(title string) {
 	tb.t.Helper()
-	tb.clickText(".chapters button", title)
-	tb.clickText("dialog.part-dialog button", "Go to the code")
-	waitText(tb.t, tb, ".chapters [aria-current]", title, loadTimeout)
+	tb.find(".chapters").button(title).click()
+	tb.find("dialog.part-dialog").button("Go to the code").click()
+	tb.find(".chapters [aria-current]").wantText(title)
 }
 
 // pasteIntoEditor replaces the text of the open file.
 func (tb *tab) pasteIntoEditor(text string) {
 	tb.t.Helper()
-	tb.click("code-editor .code")
+	tb.find("code-editor .code").click()
 	tb.shortcut(ctrl, "a", "KeyA", 'A')
 	mustCall(tb, input.InsertText, input.InsertTextParams{Text: text})
 }

@@ -44,11 +44,11 @@ func TestRestoreItBringsBackTheStudentsOwnLatestWork(t *testing.T) {
 		t.Helper()
 		tb.leaveBy(fmt.Sprintf(`location.assign(%q)`, link))
 		want(words)
-		waitText(t, tb, ".from-link:not([hidden])", "Restore it", loadTimeout)
+		tb.find(".from-link:not([hidden])").wantText("Restore it")
 	}
 	restore := func(words string) {
 		t.Helper()
-		tb.labPress(".from-link", "Restore it")
+		tb.find(".from-link").button("Restore it").within(labBuildTimeout).click()
 		want(words)
 	}
 	write("", "graded")
@@ -77,7 +77,7 @@ func TestRestoreItBringsBackTheStudentsOwnLatestWork(t *testing.T) {
 	tb.fileMenu("the course's empty skeleton")
 	want("laterDatabase")
 	tb.fileMenu("Earlier versions")
-	tb.labPress("dialog.versions", "Restore")
+	tb.find("dialog.versions").button("Restore").within(labBuildTimeout).click()
 	want("latest laterDatabase")
 	open(graded, "graded laterDatabase")
 	restore("latest laterDatabase")
@@ -92,7 +92,7 @@ func TestLinkKeepsTheFilesOfAServedFolder(t *testing.T) {
 	link := b.openLab(url).copyLink()
 	s.write("later.go", "package textbook // saved after the link\n")
 	tb := b.open(link)
-	waitText(t, tb, ".from-link:not([hidden])", "The link has other code than myraft", loadTimeout)
+	tb.find(".from-link:not([hidden])").wantText("The link has other code than myraft")
 	waitTrue(t, tb, "the folder's files, without an editor or an offer to restore", loadTimeout,
 		`lab.save().includes("saved after the link") && document.querySelector("code-editor").readOnly &&
 			!document.body.innerText.includes("Restore it")`)

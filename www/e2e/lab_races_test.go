@@ -14,8 +14,8 @@ const raceNote = "lab-tests .races"
 // runPart runs a part of the lab, and waits until it has passed.
 func (p *pageAPI) runPart(part string) {
 	p.t.Helper()
-	p.labPress(".parts", "Part "+part)
-	p.labPress("section.controls", "Run part "+part)
+	p.find(".parts").button("Part " + part).within(labBuildTimeout).click()
+	p.find("section.controls").button("Run part " + part).within(labBuildTimeout).click()
 	waitTrue(p.t, p.tab, "part "+part+" to pass", labBuildTimeout, fmt.Sprintf(`
 		document.querySelector(".summary").ariaBusy === "false" &&
 		document.querySelector('.parts [title="Part %s"] small').dataset.state === "passed"`, part))
@@ -45,8 +45,8 @@ func (p *pageAPI) writeRaft(name, old, replacement string) {
 // wantRaceNote waits for a result of the check for data races, which must contain some words.
 func wantRaceNote(t *testing.T, tb anyTab, words string) string {
 	t.Helper()
-	waitText(t, tb, raceNote, words, labBuildTimeout)
-	note, err := tb.text(raceNote)
+	tb.find(raceNote).within(labBuildTimeout).wantText(words)
+	note, err := tb.find(raceNote).tryText()
 	must.Succeed(t, err)
 	return note
 }
@@ -63,12 +63,12 @@ func findAndFixARace(t *testing.T, tb anyTab, p *pageAPI, whileShown func()) {
 		t.Errorf("the note says:\n%s", note)
 	}
 	whileShown()
-	p.labPress(raceNote, "raft.go:")
+	p.find(raceNote).button("raft.go:").within(labBuildTimeout).click()
 	waitTrue(t, tb, "the link to open its file", loadTimeout,
 		`document.querySelector(".files [aria-selected=true]").textContent.startsWith("raft.go")`)
 
 	p.writeRaft("", "", "")
-	waitText(t, tb, raceNote, "before your last change", loadTimeout)
+	tb.find(raceNote).wantText("before your last change")
 	p.runPart("A")
 	wantRaceNote(t, tb, "No data race was seen in one more run of InitialElection, ReElection")
 }
@@ -77,19 +77,19 @@ func findAndFixARace(t *testing.T, tb anyTab, p *pageAPI, whileShown func()) {
 func findARaceBesideAFailure(t *testing.T, tb *tab) {
 	const test = "#test-InitialElection2A"
 	tb.writeRaft("election.go", "rf.becomeLeaderWith(*votes)", "go func() { _ = rf.currentTerm }()")
-	tb.labPress("section.controls", "Run part A")
-	waitText(t, tb, raceNote, "Your code also has a data race. Press", labBuildTimeout)
-	waitText(t, tb, test+" h4", "Your variables", labBuildTimeout)
-	tb.clickText("lab-test button", "← All tests")
-	waitText(t, tb, raceNote+" h2", "Your code also has a data race", loadTimeout)
+	tb.find("section.controls").button("Run part A").within(labBuildTimeout).click()
+	tb.find(raceNote).within(labBuildTimeout).wantText("Your code also has a data race. Press")
+	tb.find(test + " h4").within(labBuildTimeout).wantText("Your variables")
+	tb.find("lab-test").button("← All tests").click()
+	tb.find(raceNote + " h2").wantText("Your code also has a data race")
 	wantRaceNote(t, tb, "Data race on rf.currentTerm")
 	waitTrue(t, tb, "the note's paragraphs to be folded", loadTimeout,
 		`![...document.querySelectorAll("`+raceNote+` p")].some((p) => p.checkVisibility())`)
 	wantReadable(t, tb, "a data race beside a failure")
 
 	tb.writeRaft("", "", "")
-	tb.labPress(test, "Run again with seed")
-	waitText(t, tb, test+" .verdict", "one pass does not show a fix", labBuildTimeout)
+	tb.find(test).button("Run again with seed").within(labBuildTimeout).click()
+	tb.find(test + " .verdict").within(labBuildTimeout).wantText("one pass does not show a fix")
 	wantRaceNote(t, tb, "before your last change")
 }
 
@@ -99,13 +99,13 @@ func TestPageFindsDataRaces(t *testing.T) {
 	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
 	findAndFixARace(t, tb, &tb.pageAPI, func() {
 		wantReadable(t, tb, "a data race")
-		tb.clickText("lab-test button", "What happened?")
-		tb.waitClickable(raceNote+" p", "Your code also has a data race")
+		tb.find("lab-test").button("What happened?").click()
+		tb.find(raceNote + " p").named("Your code also has a data race").within(labBuildTimeout).wantCount(1)
 		wantReadable(t, tb, "a data race beside the debugger")
-		tb.clickText("lab-test button", "← All tests")
+		tb.find("lab-test").button("← All tests").click()
 		wantRaceNote(t, tb, "Data race on rf.")
-		tb.labPress("lab-tests", "Next: part B")
-		waitText(t, tb, "section.controls", "Run part B", loadTimeout)
+		tb.find("lab-tests").button("Next: part B").within(labBuildTimeout).click()
+		tb.find("section.controls").wantText("Run part B")
 		wantRaceNote(t, tb, "Put rf.mu.Lock() and rf.mu.Unlock() around")
 	})
 	findARaceBesideAFailure(t, tb)
@@ -130,7 +130,7 @@ func TestPageFindsDataRacesInAService(t *testing.T) {
 	tb.writeRaft("", "", "")
 	tb.writeFiles("kvraft/", goFiles(t, "../../raft/lab/service/kvraft"), "tabraft/raft/lab/textbook", "myraft",
 		"\top.Id = rand.Int63()\n", "\top.Id = rand.Int63()\n\t_ = len(kv.waiting)\n")
-	tb.labPress(".chapters", "Database")
+	tb.find(".chapters").button("Database").within(labBuildTimeout).click()
 	tb.runPart("E")
 	wantRaceNote(t, tb, "Data race on kv.waiting: written at kvraft/server.go:")
 }

@@ -22,7 +22,7 @@ func askWhy(tb *tab, name string) {
 // wantCalmDebugger checks that a laptop's window shows few controls, enough code, five aligned logs and a variable.
 func wantCalmDebugger(t *testing.T, tb *tab) {
 	t.Helper()
-	waitText(t, tb, ".log-runs", "S4", labBuildTimeout)
+	tb.find(".log-runs").within(labBuildTimeout).wantText("S4")
 	waitTrue(t, tb, "a calm debugger", spreadTimeout, `(() => {
 		const box = (e) => e.getBoundingClientRect();
 		const seen = (selector, root = document, frame = box(document.body)) => [...root.querySelectorAll(selector)]
@@ -44,13 +44,13 @@ func followClearedVote(t *testing.T, tb *tab) {
 	const panel = "#test-ReElection2A"
 	// This seed randomizes the order of goroutines, so the smallest disturbance would change the replay.
 	tb.eval(`void lab.run("ReElection2A", 2000001)`, nil)
-	waitText(t, tb, ".chain", "follower.go:89 in acceptLeader changed votedFor from", labBuildTimeout)
+	tb.find(".chain").within(labBuildTimeout).wantText("follower.go:89 in acceptLeader changed votedFor from")
 	waitCurrentLine(t, tb, "rf.votedFor = nobody")
 	waitTrue(t, tb, "the replay to be the same run", spreadTimeout, `lab.failures().every(({ replay }) => !replay)`)
 
-	tb.labPress(".chain", "follower.go:89 in acceptLeader")
-	waitText(t, tb, panel+" [aria-current] samp", "forgets ", spreadTimeout)
-	waitText(t, tb, panel+" .values [data-acting] [data-changed]", "-1", spreadTimeout)
+	tb.find(".chain").button("follower.go:89 in acceptLeader").within(labBuildTimeout).click()
+	tb.find(panel + " [aria-current] samp").wantText("forgets ")
+	tb.find(panel + " .values [data-acting] [data-changed]").wantText("-1")
 	waitCurrentLine(t, tb, "rf.votedFor ← -1")
 	const names = `[...document.querySelectorAll("` + panel + ` .values tbody th")].map((e) => e.textContent).join()`
 	tb.eval("window.names = "+names, nil)
@@ -60,8 +60,8 @@ func followClearedVote(t *testing.T, tb *tab) {
 	waitCurrentLine(t, tb, "say(rf.votedFor)")
 	askWhy(tb, "rf.votedFor")
 	waitCurrentLine(t, tb, "rf.votedFor = args.CandidateId")
-	waitText(t, tb, ".current-line [aria-live]", ": rf.votedFor = args.CandidateId. This is why rf.votedFor is ",
-		spreadTimeout)
+	tb.find(".current-line [aria-live]").wantText(": rf.votedFor = args.CandidateId. This is why rf.votedFor is ")
+
 	askWhy(tb, "args.CandidateId") // leads to the other server
 	waitCurrentLine(t, tb, "CandidateId:")
 	tb.press("b")
@@ -71,12 +71,12 @@ func followClearedVote(t *testing.T, tb *tab) {
 		`[...document.querySelectorAll("main kbd")].every(({ textContent }) => textContent.length > 1)`)
 	tb.eval(editorRoot+`.querySelector(".cm-content").focus()`, nil)
 	tb.shortcut(0, "F10", "F10", 121)
-	waitText(t, tb, ".current-line [aria-live]", "line 89: rf.votedFor = nobody", spreadTimeout)
+	tb.find(".current-line [aria-live]").wantText("line 89: rf.votedFor = nobody")
 	waitCurrentLine(t, tb, "rf.votedFor = nobody")
 	tb.eval(editorRoot+`.querySelector(".cm-lineNumbers .cm-activeLineGutter")
 		.dispatchEvent(new MouseEvent("mousedown", { bubbles: true }))`, nil)
-	waitText(t, tb, ".current-line", "Line 89 ran ", spreadTimeout)
-	waitText(t, tb, ".current-line label", " in the first ", spreadTimeout)
+	tb.find(".current-line").wantText("Line 89 ran ")
+	tb.find(".current-line label").wantText(" in the first ")
 	wantReadable(t, tb, "lab, recording")
 
 	// Clicking a value jumps to its last write. The last write of currentTerm is in an earlier step.
@@ -92,13 +92,13 @@ func followClearedVote(t *testing.T, tb *tab) {
 func seeDeadlock(t *testing.T, tb *tab) {
 	const panel = "#test-BasicAgree2B"
 	tb.eval(`void lab.run("BasicAgree2B", 1)`, nil)
-	waitText(t, tb, panel+" .rest", "Deadlock Start holds the lock and calls GetState at raft.go:111", labBuildTimeout)
-	tb.labPress(panel+" .rest", "raft.go:111")
+	tb.find(panel + " .rest").within(labBuildTimeout).wantText("Deadlock Start holds the lock and calls GetState at raft.go:111")
+	tb.find(panel + " .rest").button("raft.go:111").within(labBuildTimeout).click()
 	waitTrue(t, tb, "the line that the diagnosis names", spreadTimeout,
 		editorRoot+`.querySelector(".cm-activeLine").textContent.includes("leads := rf.GetState()")`)
-	tb.click(".chain summary")
-	waitText(t, tb, ".chain", "waits for the lock that it already holds", spreadTimeout)
-	waitText(t, tb, ".chain", "in ticker has 1 goroutine waiting for the lock", spreadTimeout)
+	tb.find(".chain summary").click()
+	tb.find(".chain").wantText("waits for the lock that it already holds")
+	tb.find(".chain").wantText("in ticker has 1 goroutine waiting for the lock")
 	wantReadable(t, tb, "lab, deadlock")
 	tb.press(kb.Escape)
 }

@@ -72,7 +72,7 @@ func (tb *tab) labServer() (labRaft, labState, error) {
 func (tb *tab) runInTabs() *tab {
 	b := tb.browser
 	b.t.Helper()
-	opened := b.adopt(newTab(b.t, b.pages, func() { tb.labPress("header", "Run it in tabs") }))
+	opened := b.adopt(newTab(b.t, b.pages, func() { tb.find("header").button("Run it in tabs").within(labBuildTimeout).click() }))
 	waitFor(b.t, "the Raft to come to the tab", labBuildTimeout, func() error {
 		_, err := opened.labRaft()
 		return err
@@ -160,21 +160,21 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 	first := editor.runInTabs()
 	link := first.roomLink()
 	// The first tab runs all three servers.
-	waitText(t, first, "section.trouble", "is the leader of term", labBuildTimeout)
+	first.find("section.trouble").within(labBuildTimeout).wantText("is the leader of term")
 	tabs := append([]*tab{first}, b.openAll(link, 2)...)
 	waitLabRoom(t, "", tabs...)
 	full := b.open(link)
-	waitText(t, full, "section.trouble", "every server of this room already has a tab", loadTimeout)
+	full.find("section.trouble").wantText("every server of this room already has a tab")
 	full.close()
 
 	leader := waitLabRoom(t, "<b>one</b>", tabs...)
 	leader.front() // a hidden tab draws nothing
 	leader.eval(`document.querySelector(".variables").parentElement.open = true`, nil)
-	waitText(t, leader, ".variables", "currentTerm", loadTimeout)
+	leader.find(".variables").wantText("currentTerm")
 	wantReadable(t, leader, "lab room")
 	for _, tb := range tabs {
 		tb.startCommand("typed")
-		waitText(t, tb, `tabraft-console .item:not([data-kind="waiting"])`, "typed", loadTimeout)
+		tb.find(`tabraft-console .item:not([data-kind="waiting"])`).wantText("typed")
 	}
 
 	// Buttons in another tab cut the leader's links. The leader applies no new command until the partition heals.
@@ -182,7 +182,7 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 	others := except(tabs, leader)
 	press := fmt.Sprintf(`document.querySelectorAll("lab-seat")[%d].querySelectorAll(".links button").forEach((b) => b.click())`, state.Me)
 	others[0].front() // a tab builds its list of servers only when it is visible
-	waitText(t, others[0], ".seats", "S2", loadTimeout)
+	others[0].find(".seats").wantText("S2")
 	others[0].eval(press, nil)
 	waitTrue(t, leader, "both cuts to be known", loadTimeout, "room.state().cuts?.length === 2")
 	waitLabRoom(t, "two", others...)
@@ -215,8 +215,8 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 	if final.Problem != "" || len(own.Complaints) > 0 || len(own.Recent) < 2 || own.Recent[len(own.Recent)-2].Text != "five" && own.Recent[len(own.Recent)-2].Text != "six" {
 		t.Errorf("problem %q, complaints %q, applied %v", final.Problem, own.Complaints, own.Recent)
 	}
-	leader.labPress("main", "Snapshot")
-	waitText(t, leader, `tabraft-console .item:last-child:not([data-kind="waiting"])`, "index", loadTimeout)
+	leader.find("main").button("Snapshot").within(labBuildTimeout).click()
+	leader.find(`tabraft-console .item:last-child:not([data-kind="waiting"])`).wantText("index")
 
 	// A new version of the Raft replaces the old one in all tabs, and begins with an empty log.
 	editor.front()
@@ -228,8 +228,8 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 			request.send();
 		})`, late), nil)
 	}
-	editor.labPress("header", "Run it in tabs")
-	waitText(t, editor, ".notice-line", "now runs in the tabs of your room", labBuildTimeout)
+	editor.find("header").button("Run it in tabs").within(labBuildTimeout).click()
+	editor.find(".notice-line").within(labBuildTimeout).wantText("now runs in the tabs of your room")
 	leader = waitLabRoom(t, "", tabs...)
 	if own, _ := leader.labRaft(); own.Variables["another"] != "0" {
 		t.Errorf("the new version has the variables %v", own.Variables)
@@ -237,9 +237,9 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 
 	editor.front()
 	editor.writeService()
-	editor.labPress(".chapters", "Database")
-	waitText(t, editor, ".chapters [aria-current]", "Database", loadTimeout)
-	editor.labPress("header", "Run it in tabs")
+	editor.find(".chapters").button("Database").within(labBuildTimeout).click()
+	editor.find(".chapters [aria-current]").wantText("Database")
+	editor.find("header").button("Run it in tabs").within(labBuildTimeout).click()
 	testDatabaseInTabs(t, tabs)
 }
 
@@ -248,7 +248,7 @@ func TestRoomRunsTheLatestCodeAfterABlockedTab(t *testing.T) {
 	t.Parallel()
 	editor := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
 	editor.eval(`void ([window.allowed, window.open] = [window.open, () => null])`, nil)
-	editor.labPress("header", "Run it in tabs")
+	editor.find("header").button("Run it in tabs").within(labBuildTimeout).click()
 	waitTrue(t, editor, "the first program", labBuildTimeout, `JSON.parse(localStorage["tabraft.lab"]).inTabs`)
 	editor.replaceInFiles(`"type Raft struct {"`, "type Raft struct {\n\tanother int")
 	editor.eval(`void (window.open = allowed)`, nil)
@@ -289,22 +289,22 @@ func testDatabaseInTabs(t *testing.T, tabs []*tab) {
 	own, err := leader.labState()
 	must.Succeed(t, err)
 	row := fmt.Sprintf("lab-seat:nth-child(%d)", own.Me+1)
-	leader.labPress(row, "Cut off")
-	waitText(t, leader, "section.trouble", "is cut off", loadTimeout)
+	leader.find(row).button("Cut off").within(labBuildTimeout).click()
+	leader.find("section.trouble").wantText("is cut off")
 	leader.eval(`void (window.late = room.ask("append x 3"))`, nil)
 	ask(others[0], "append x 4", "")
-	waitText(t, leader, `lab-operations [data-state="waiting"]`, "append x 3", loadTimeout)
+	leader.find(`lab-operations [data-state="waiting"]`).wantText("append x 3")
 	wantReadable(t, leader, "lab room with a database")
-	leader.labPress("section.trouble", "Heal the network")
+	leader.find("section.trouble").button("Heal the network").within(labBuildTimeout).click()
 	if err := leader.evalWithin(labBuildTimeout, "window.late", nil); err != nil {
 		t.Errorf("the client that was cut off: %v", err)
 	}
 	leader.eval(`document.querySelectorAll("lab-seat")[room.state().me].querySelector(".danger").click()`, nil)
 	ask(others[1], "get x", "1243")
 	// If the server's last report was a leader's, the banner asks for a write before it offers the restart.
-	leader.labPress(row, "Restart")
+	leader.find(row).button("Restart").within(labBuildTimeout).click()
 	leader.startCommand("get x")
-	waitText(t, leader, answers, `x = "1243"`, labBuildTimeout)
+	leader.find(answers).within(labBuildTimeout).wantText(`x = "1243"`)
 }
 
 // delaySignaling blocks a tab's signaling connection for 5 s, which is longer than the tab waits for the list of taken
@@ -408,16 +408,16 @@ func TestLabRoomOfFiveInTwoBrowsers(t *testing.T) {
 	loops.eval(`void room.start("loop").catch(() => {})`, nil)
 	panics.eval(`void room.start("panic").catch(() => {})`, nil)
 	panics.front()
-	waitText(t, panics, "section.trouble", "index out of range", labRunTimeout)
-	waitText(t, panics, "section.trouble", "raft.go:", labRunTimeout)
-	panics.labPress("section.trouble", "Restart S")
+	panics.find("section.trouble").wantText("index out of range")
+	panics.find("section.trouble").wantText("raft.go:")
+	panics.find("section.trouble").button("Restart S").within(labBuildTimeout).click()
 	loops.front()
 	if slowest := pageDelay(loops, time.Second); slowest > maxDelay {
 		t.Errorf("the page of the loop did not come to its events for %.0f ms", slowest)
 	}
 	waitLabRoom(t, "two", tabs[:4]...)
-	waitText(t, loops, "section.trouble", "a loop never ends", labRunTimeout)
-	loops.labPress("section.trouble", "Restart S")
+	loops.find("section.trouble").wantText("a loop never ends")
+	loops.find("section.trouble").button("Restart S").within(labBuildTimeout).click()
 	waitLabRoom(t, "three", tabs...)
 
 	// The browser with three seats is killed, and takes all three again after a restart.

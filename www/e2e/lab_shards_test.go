@@ -21,13 +21,13 @@ func TestShardsInTabs(t *testing.T) {
 			t.Errorf("%s: %v", script, err)
 		}
 	}
-	waitText(t, first, "section.trouble", "Add group 2, which has no shards yet", labBuildTimeout)
+	first.find("section.trouble").within(labBuildTimeout).wantText("Add group 2, which has no shards yet")
 	ask(`room.ask("put x 1")`)
-	first.labPress("section.trouble", "Add group 2")
-	waitText(t, first, answers, "group 2 has joined", labBuildTimeout)
+	first.find("section.trouble").button("Add group 2").within(labBuildTimeout).click()
+	first.find(answers).within(labBuildTimeout).wantText("group 2 has joined")
 	waitTrue(t, first, "the console's examples after a command", loadTimeout,
 		`document.querySelector("tabraft-console .examples button").checkVisibility()`)
-	waitText(t, first, "lab-groups [aria-label='Group 2']", "serves 6 shards", loadTimeout)
+	first.find("lab-groups [aria-label='Group 2']").wantText("serves 6 shards")
 
 	const keys = `const { keys, now } = room.state().seats[0].digest.raft.database.shards;
 		const of = (group) => keys.find((_, shard) => now.shards[shard] === group);`
@@ -38,16 +38,16 @@ func TestShardsInTabs(t *testing.T) {
 		return err
 	})
 	first.front()
-	waitText(t, first, "lab-seat:last-child", "another tab", loadTimeout)
+	first.find("lab-seat:last-child").wantText("another tab")
 	second.close()
-	waitText(t, first, "section.trouble", "Group 2 has 0 of 1 server running and needs 1 more", loadTimeout)
+	first.find("section.trouble").wantText("Group 2 has 0 of 1 server running and needs 1 more")
 	ask(`(async () => {` + keys + `
 		window.late = room.ask("append " + of(2) + " 2").then(() => room.ask("get " + of(2)));
 		await room.ask("append " + of(1) + " 2");
 	})()`)
-	waitText(t, first, `lab-operations [data-state="waiting"]`, "append", loadTimeout)
+	first.find(`lab-operations [data-state="waiting"]`).wantText("append")
 	wantReadable(t, first, "shards")
-	first.labPress("lab-seat:last-child", "Restart")
+	first.find("lab-seat:last-child").button("Restart").within(labBuildTimeout).click()
 	var value string
 	if err := first.evalWithin(labBuildTimeout, "window.late", &value); err != nil || value != "12" {
 		t.Errorf("the key that has waited is %q, %v", value, err)

@@ -72,14 +72,14 @@ func TestLabInTwoTabs(t *testing.T) {
 		t.Errorf("a test in the first tab %s when the student came back from a tab with the same text (%v)", verdict, err)
 	}
 
-	one.labPress(".files", "apply.go")
-	two.labPress(".files", "log.go")
+	one.find(".files").button("apply.go").within(labBuildTimeout).click()
+	two.find(".files").button("log.go").within(labBuildTimeout).click()
 	two.writeWord("second")
 	// When a test finishes, its tab does not overwrite the stored text with its older copy.
 	one.evalWithin(labBuildTimeout, `lab.run("InitialElection2A", 1).then(() => 0)`, nil)
 	one.eval(look, nil)
 	one.waitWord("second")
-	waitText(t, one, ".files [aria-selected=true]", "apply.go", loadTimeout) // each tab keeps its own open file
+	one.find(".files [aria-selected=true]").wantText("apply.go") // each tab keeps its own open file
 
 	// Both tabs edit before either has seen the other's edit, because a transaction holds up their saves.
 	one.eval(`new Promise((resolve) => {
@@ -93,7 +93,7 @@ func TestLabInTwoTabs(t *testing.T) {
 	one.writeFiles("", map[string]string{"word.go": "package raft // fourth\n", "one.go": "package raft // one\n"})
 	one.eval(`window.released = true`, nil)
 	for _, tb := range []*tab{one, two} {
-		waitText(t, tb, ".notice-line", "Two tabs changed word.go at once", loadTimeout)
+		tb.find(".notice-line").wantText("Two tabs changed word.go at once")
 		tb.waitWord("one")
 		tb.waitWord("two")
 		tb.waitVersion("from another tab")
@@ -132,7 +132,7 @@ func TestLabInTwoTabs(t *testing.T) {
 		})()`
 		one.writeWord("in the tab of the last change")
 		one.selectTest("ReElection")
-		one.click("code-editor .code")
+		one.find("code-editor .code").click()
 		var was string
 		one.eval(place, &was)
 		one = one.discard(`(await ` + storedWork + `).files[0].editor.selection.ranges[0].head > 0`)
@@ -150,10 +150,10 @@ func TestLabInTwoTabs(t *testing.T) {
 			opening.onsuccess = () => { opening.result.close(); resolve(); };
 		})`, nil)
 		one.eval(`lab.write("word.go", "package raft // too old\n")`, nil)
-		waitText(t, one, ".notice-line", "Use a newer tabraft: reload the page", loadTimeout)
+		one.find(".notice-line").wantText("Use a newer tabraft: reload the page")
 		one.reload()
 		one.waitLab()
-		waitText(t, one, ".notice-line", "Use a newer tabraft: reload the page", loadTimeout)
+		one.find(".notice-line").wantText("Use a newer tabraft: reload the page")
 		one.waitWord("too old") // the tab keeps the text for the newer page
 	})
 	t.Run("the site's data is cleared", func(t *testing.T) {
@@ -187,7 +187,7 @@ func TestServiceThatAnOlderPageSetAsideIsRestored(t *testing.T) {
 	})`, nil)
 	tb.reload()
 	tb.waitLab()
-	tb.labPress(".chapters", "Database")
+	tb.find(".chapters").button("Database").within(labBuildTimeout).click()
 	tb.waitWord("solved")
 	tb.waitWord("current")
 	tb.waitVersion("before shards, with 5 gaps")
@@ -197,16 +197,16 @@ func TestEditorAtAnEmptyGapOfTheDatabase(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
-	tb.labPress(".chapters", "Database")
-	waitText(t, tb, "dialog[open]", "Go to the code", loadTimeout)
-	tb.labPress("dialog[open]", "Go to the code")
-	waitText(t, tb, ".path .warning", "your Raft has 9 unsolved gaps", loadTimeout)
+	tb.find(".chapters").button("Database").within(labBuildTimeout).click()
+	tb.find("dialog[open]").wantText("Go to the code")
+	tb.find("dialog[open]").button("Go to the code").within(labBuildTimeout).click()
+	tb.find(".path .warning").wantText("your Raft has 9 unsolved gaps")
 	waitFor(t, "the editor to have the focus", loadTimeout, func() error {
 		return tb.tryEval(`if (!document.activeElement.matches(".code")) throw new Error("it has not")`, nil)
 	})
 	tb.press("// typed")
 	tb.waitWord("typed")
-	tb.clickText(".files [aria-selected=true]", "") // unfolds the other files
+	tb.find(".files [aria-selected=true]").named("").click() // unfolds the other files
 	var got struct {
 		Indented bool
 		Tabs     string

@@ -38,7 +38,7 @@ func TestLabPage(t *testing.T) {
 	t.Run("many seeds", func(t *testing.T) {
 		tb.labEnter("Runs of each test for Many seeds", 6)
 		tb.selectTest("BasicAgree")
-		tb.labPress("section.controls", "Repeat BasicAgree")
+		tb.find("section.controls").button("Repeat BasicAgree").within(labBuildTimeout).click()
 		waitFor(t, "six runs", labRunTimeout, func() error {
 			r, err := tb.labRow("BasicAgree2B")
 			if err == nil && r.Rate != "6 of 6 passed" {
@@ -50,11 +50,11 @@ func TestLabPage(t *testing.T) {
 
 	t.Run("thousands of runs, stopped", func(t *testing.T) {
 		tb.labEnter("Runs of each test for Many seeds", 200)
-		tb.labPress("section.controls", "Repeat all parts")
+		tb.find("section.controls").button("Repeat all parts").within(labBuildTimeout).click()
 		if slowest := pageDelay(tb, time.Second); slowest > maxDelay {
 			t.Errorf("the page did not come to its events for %.0f ms", slowest)
 		}
-		tb.labPress("section.controls", "Stop")
+		tb.find("section.controls").button("Stop").within(labBuildTimeout).click()
 		waitTrue(t, tb, "the runs to stop", spreadTimeout,
 			`!document.querySelector('[data-state="running"], [data-state="waiting"]')`)
 	})
@@ -65,13 +65,13 @@ func TestLabPage(t *testing.T) {
 		tb.eval(`void lab.run("Persist12C", 1)`, nil)
 		const panel = "#test-Persist12C"
 		tb.waitLabTest("Persist12C")
-		waitText(t, tb, panel+" .state", "passed, with a finding", labRunTimeout)
+		tb.find(panel + " .state").wantText("passed, with a finding")
 		waitTrue(t, tb, "only the new code's result to count", spreadTimeout,
 			`document.querySelector(".summary").textContent.startsWith("1 of 1 test passed")`)
-		waitText(t, tb, panel+" .course", "Lab check", labRunTimeout)
+		tb.find(panel + " .course").wantText("Lab check")
 		wantReadable(t, tb, "lab, two results")
-		tb.labPress(panel, "← All tests")
-		waitText(t, tb, panel+" .course", "Passes", labRunTimeout)
+		tb.find(panel).button("← All tests").within(labBuildTimeout).click()
+		tb.find(panel + " .course").wantText("Passes")
 	})
 	t.Run("the debugger", func(t *testing.T) {
 		s.patch("election.go", " || rf.currentTerm != args.Term || !reply.VoteGranted", " || !reply.VoteGranted")
@@ -110,7 +110,7 @@ func TestLabPage(t *testing.T) {
 
 	t.Run("does not compile", func(t *testing.T) {
 		s.patch("election.go", "rf.role = Candidate\n", "rf.rule = Candidate\n")
-		text := waitText(t, tb, ".problems", "election.go:", labBuildTimeout)
+		text := tb.find(".problems").within(labBuildTimeout).wantText("election.go:")
 		// The language service's suggestion replaces the first explanation when it arrives.
 		explained := contains(text, "*Raft has nothing called rule") || contains(text, "Did you mean rf.role?")
 		if !contains(text, "rf.rule undefined") || !explained {
@@ -122,7 +122,7 @@ func TestLabPage(t *testing.T) {
 		s.write("say.go", "package textbook\n\nimport \"fmt\"\n\nfunc say(i int) { fmt.Printf(\"line %0200d\\n\", i) }\n")
 		s.patch("election.go", "rf.role = Candidate\n", "rf.role = Candidate\n\tfor i := range 20_000 {\n\t\tsay(i)\n\t}\n\tfor rf.me >= 0 {\n\t}\n")
 		at = tb.waitBuilt(at)
-		tb.labPress("section.controls", "Run all parts")
+		tb.find("section.controls").button("Run all parts").within(labBuildTimeout).click()
 		slowest := pageDelay(tb, 3*time.Second)
 		r := tb.waitLabTest("InitialElection2A")
 		if r.State != "failed" || !contains(r.Line, " s without waiting") || !contains(r.Line, "election.go:") {
@@ -137,7 +137,7 @@ func TestLabPage(t *testing.T) {
 		if slowest > maxDelay {
 			t.Errorf("the page did not come to its events for %.0f ms", slowest)
 		}
-		waitText(t, tb, "section.controls", "2 runs in a row ended in a busy loop", labRunTimeout)
+		tb.find("section.controls").wantText("2 runs in a row ended in a busy loop")
 	})
 	t.Run("allocates without bound", func(t *testing.T) {
 		s.patch("election.go", "rf.role = Candidate\n", "rf.role = Candidate\n\tvar hoard [][]byte\n\tfor rf.me >= 0 {\n\t\thoard = append(hoard, make([]byte, 16<<20))\n\t}\n\t_ = hoard\n")
@@ -170,23 +170,23 @@ func debugFailure(t *testing.T, tb *tab) {
 		})`
 	)
 	tb.view(1366, 768, "light")
-	waitText(t, tb, fault, "becomes leader", labBuildTimeout)
+	tb.find(fault).within(labBuildTimeout).wantText("becomes leader")
 	tb.eval(`document.querySelector(".notice-line").hidden = true`, nil) // only a served folder has this notice
 	wantCalmDebugger(t, tb)
 	waitTrue(t, tb, "the fault to be in view", spreadTimeout, inView)
-	tb.labPress(panel+" .log-runs", "S0") // the name of a log leads to its last change
+	tb.find(panel + " .log-runs").button("S0").within(labBuildTimeout).click() // the name of a log leads to its last change
 	waitCurrentLine(t, tb, "rf.log")
 	tb.eval(allSteps, nil)
 	tb.eval(`document.querySelector("`+panel+` .trace").scrollTop = 0`, nil)
 	waitTrue(t, tb, "the fault to be out of view", spreadTimeout, "!"+inView)
 	tb.press("f")
 	waitTrue(t, tb, "the way back to the fault", spreadTimeout, inView)
-	waitText(t, tb, panel+" .message", "The decisive message", spreadTimeout)
+	tb.find(panel + " .message").wantText("The decisive message")
 	tb.eval(allSteps, nil)
 	tb.press("w")
 	waitTrue(t, tb, "the answer to What if", labRunTimeout,
 		`/^(Still fails|Now passes) /.test(document.querySelector("`+panel+` h3").textContent)`)
-	waitText(t, tb, panel+" .trace .head", "With the message delayed", spreadTimeout)
+	tb.find(panel + " .trace .head").wantText("With the message delayed")
 	wantReadable(t, tb, "lab, what if") // also finds texts that overlap or lack contrast
 	tb.press(kb.Escape)
 	wantReadable(t, tb, "lab, debugger")
@@ -195,16 +195,16 @@ func debugFailure(t *testing.T, tb *tab) {
 	tb.press("f")
 	waitInSight(t, tb, panel+" h3, code-editor .code")
 	tb.press(kb.Escape)
-	waitText(t, tb, ".summary", "of 1 test passed", spreadTimeout)
+	tb.find(".summary").wantText("of 1 test passed")
 }
 
 // wholeSuite runs all tests once.
 func wholeSuite(t *testing.T, tb *tab) {
 	tb.labEnter("First seed", 7) // a fixed seed makes this test deterministic
-	tb.labPress("section.controls", "All 28")
+	tb.find("section.controls").button("All 28").within(labBuildTimeout).click()
 	begun := time.Now()
 	slowest := pageDelay(tb, 3*time.Second)
-	text := waitText(t, tb, "section.controls", "of 28 tests passed.", 4*time.Minute)
+	text := tb.find("section.controls").within(4 * time.Minute).wantText("of 28 tests passed.")
 	took := time.Since(begun)
 	var lines string
 	tb.eval(`[...document.querySelectorAll("lab-test")].map((r) => r.id.slice(5) + " " + r.dataset.state + " " +

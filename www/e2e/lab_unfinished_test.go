@@ -33,7 +33,7 @@ func TestLabHelpsWithAnUnfinishedRaft(t *testing.T) {
 	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
 
 	tb.dropPath(t.TempDir())
-	waitText(t, tb, ".notice-line", "cannot be opened: it has no Go files. Choose", loadTimeout)
+	tb.find(".notice-line").wantText("cannot be opened: it has no Go files. Choose")
 	files := map[string]string{"debug.log": "not Go", ".git/old.go": "package old"}
 	for name, text := range goFiles(t, "../../raft/lab/textbook") {
 		files[name] = strings.Replace(text, "package textbook", "package raft", 1)
@@ -44,15 +44,15 @@ func TestLabHelpsWithAnUnfinishedRaft(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "myraft")
 	must.Succeed(t, toolchain.WriteFiles(folder, files))
 	tb.dropPath(folder)
-	waitText(t, tb, ".notice-line", "This is myraft.", loadTimeout)
-	tb.labPress(".notice-line", "Dismiss")
+	tb.find(".notice-line").wantText("This is myraft.")
+	tb.find(".notice-line").button("Dismiss").within(labBuildTimeout).click()
 	waitTrue(t, tb, "the notice to go", loadTimeout, `document.querySelector(".notice-line").hidden`)
 
 	const test, panel = "BasicAgree2B", "#test-BasicAgree2B"
 	must.Succeed(t, tb.evalWithin(labBuildTimeout, `lab.run("`+test+`", 3000002).then(() => 0)`, nil))
 	waitTrue(t, tb, "the recording", labBuildTimeout, `lab.failures()[0].located === true`)
 	const note = "No server has sent anything on applyCh. A leader has announced a commit. See step 6 of part B."
-	waitText(t, tb, panel+" .course", note, loadTimeout)
+	tb.find(panel + " .course").wantText(note)
 	waitTrue(t, tb, "neither a line nor a remark on delays", loadTimeout,
 		`((text) => !/Start here|Go to .*line|Delays/.test(text) || text)(document.querySelector("main").innerText)`)
 
@@ -64,7 +64,7 @@ func TestLabHelpsWithAnUnfinishedRaft(t *testing.T) {
 	}
 	wantReadable(t, tb, "lab, unfinished Raft")
 
-	tb.labPress(panel+" .course", "step 6 of part B")
+	tb.find(panel + " .course").button("step 6 of part B").within(labBuildTimeout).click()
 	waitTrue(t, tb, "the step to have the focus", loadTimeout,
 		`document.activeElement.matches(".task [aria-current]") && document.activeElement.textContent.includes("applyCh")`)
 	waitTrue(t, tb, "links to the figure and to a lesson", loadTimeout,
@@ -74,7 +74,7 @@ func TestLabHelpsWithAnUnfinishedRaft(t *testing.T) {
 	tb.eval(`lab.write("apply.go", "package raft\n")`, nil)
 	tb.waitVersion("as you left it (part B: 0 passed, 1 failed)")
 	tb.fileMenu("Earlier versions")
-	tb.labPress("dialog.versions", "Restore")
+	tb.find("dialog.versions").button("Restore").within(labBuildTimeout).click()
 	waitTrue(t, tb, "yesterday's code", loadTimeout, `lab.save() === yesterday`)
 }
 
@@ -86,9 +86,9 @@ func TestPageNamesAnEmptyMethodOfAService(t *testing.T) {
 	const head = "PutAppend(key, value, op string) {"
 	tb.writeFiles("kvraft/", goFiles(t, "../../raft/lab/service/kvraft"), "tabraft/raft/lab/textbook", "myraft",
 		head, head+"\n}\n\nfunc (ck *Clerk) unused(key, value, op string) {")
-	tb.labPress(".chapters", "Database")
+	tb.find(".chapters").button("Database").within(labBuildTimeout).click()
 	must.Succeed(t, tb.evalWithin(labBuildTimeout, `lab.run("Basic4A", 3000003).then(() => 0)`, nil))
-	note := waitText(t, tb, "#test-Basic4A .course", "was called, and it only returns", labBuildTimeout)
+	note := tb.find("#test-Basic4A .course").within(labBuildTimeout).wantText("was called, and it only returns")
 	if !strings.Contains(note, "(*Clerk).PutAppend at client.go:") {
 		t.Errorf("the report is %q", note)
 	}

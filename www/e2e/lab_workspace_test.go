@@ -15,8 +15,8 @@ import (
 // fileMenu runs an item of the lab's File menu.
 func (tb *tab) fileMenu(item string) {
 	tb.t.Helper()
-	tb.labPress(".file-menu", "File")
-	tb.labPress("[role=menu]", item)
+	tb.find(".file-menu").button("File").within(labBuildTimeout).click()
+	tb.find("[role=menu]").button(item).within(labBuildTimeout).click()
 }
 
 // waitVersion waits until the list of earlier versions has the given words.
@@ -72,7 +72,7 @@ func TestReplacingTheRaftKeepsTheServices(t *testing.T) {
 		func() { tb.leaveBy(`location.assign(link)`) },
 		func() {
 			tb.fileMenu("Earlier versions")
-			tb.labPress("dialog.versions li:last-child", "Restore")
+			tb.find("dialog.versions li:last-child").button("Restore").within(labBuildTimeout).click()
 		},
 	} {
 		tb.eval(`lab.write("old.go", "package raft\n")`, nil)
@@ -83,8 +83,8 @@ func TestReplacingTheRaftKeepsTheServices(t *testing.T) {
 		if kept != 2 {
 			t.Fatalf("replacement %d has kept %d of 2 services", i, kept)
 		}
-		waitText(t, tb, ".notice-line", "kvraft/ and shardkv1/ were kept", loadTimeout)
-		waitText(t, tb, ".chapters [aria-current]", "Raft", loadTimeout)
+		tb.find(".notice-line").wantText("kvraft/ and shardkv1/ were kept")
+		tb.find(".chapters [aria-current]").wantText("Raft")
 	}
 }
 
@@ -98,7 +98,7 @@ func TestLabFromTheSkeleton(t *testing.T) {
 	const skeleton = "raft.go util.go persister.go"
 	tb.waitFiles(skeleton)
 	waitTrue(t, tb, "the request for persistent storage", loadTimeout, `window.asked === true`)
-	waitText(t, tb, ".task ol", "grant at most one vote per term", loadTimeout)
+	tb.find(".task ol").wantText("grant at most one vote per term")
 	waitTrue(t, tb, "only the rules of part A", loadTimeout, `(({ innerText }) =>
 		innerText.includes("Send heartbeats") && !innerText.includes("snapshot"))(document.querySelector(".task"))`)
 	wantReadable(t, tb, "lab, skeleton")
@@ -114,7 +114,7 @@ func TestLabFromTheSkeleton(t *testing.T) {
 		tb.shortcut(0, key, key, 0)
 	}
 	tb.press("\rUtil\r")
-	waitText(t, tb, ".ask-name", "util.go exists already", loadTimeout)
+	tb.find(".ask-name").wantText("util.go exists already")
 	tb.press("2\r")
 	tb.waitFiles(skeleton + " Util2.go")
 	tb.fileMenu("Rename Util2.go")
@@ -129,7 +129,7 @@ func TestLabFromTheSkeleton(t *testing.T) {
 	tb.waitEdited("sum := me\n\treturn sum + rf.self\n}")
 	tb.edit("func (rf *Raft) id(self int) int { return self + rf.self + se‸lf }")
 	tb.shortcut(shift, "F12", "F12", 123)
-	waitText(t, tb, ".file-search", "3 references in 1 file", loadTimeout)
+	tb.find(".file-search").wantText("3 references in 1 file")
 	tb.fileMenu("Delete edited.go")
 	tb.waitFiles(skeleton)
 	tb.waitVersion("before edited.go was deleted")
@@ -137,7 +137,7 @@ func TestLabFromTheSkeleton(t *testing.T) {
 	dropped := filepath.Join(t.TempDir(), "extra.go")
 	must.Succeed(t, os.WriteFile(dropped, []byte("package raft\n\nfunc dropped() {}\n"), 0o600))
 	tb.dropPath(dropped)
-	waitText(t, tb, ".notice-line", "Imported extra.go.", loadTimeout)
+	tb.find(".notice-line").wantText("Imported extra.go.")
 	tb.waitFiles(skeleton + " extra.go")
 	waitTrue(t, tb, "one copy of the dropped text", loadTimeout, `lab.save().split("dropped()").length === 2`)
 	revertBreakingChange(t, tb)
@@ -149,17 +149,17 @@ func revertBreakingChange(t *testing.T, tb *tab) {
 	tb.writeFiles("", map[string]string{"util.go": editedHeader})
 	tb.writeFiles("", textbook, "package textbook", "package raft")
 	tb.labEnter("First seed", 1)
-	tb.labPress(".controls", "Run part A")
-	waitText(t, tb, ".summary", "3 of 3 tests passed.", labBuildTimeout)
+	tb.find(".controls").button("Run part A").within(labBuildTimeout).click()
+	tb.find(".summary").within(labBuildTimeout).wantText("3 of 3 tests passed.")
 	tb.waitVersion("when part A passed")
 
 	tb.eval(`void (window.passed = lab.save())`, nil)
 	tb.writeFiles("", textbook, "package textbook", "package raft", `"Raft.RequestVote"`, `"Raft.Vote"`)
 	tb.eval(`lab.write("later.go", "package raft\n")`, nil)
 	must.Succeed(t, tb.evalWithin(labBuildTimeout, `lab.run("InitialElection2A", 1).then(() => 0)`, nil))
-	waitText(t, tb, ".since-passed:not([hidden])", "Part A passed on", loadTimeout)
-	tb.labPress(".since-passed", "Show the changes")
-	waitText(t, tb, "dialog.changes", "later.go (new)", loadTimeout)
+	tb.find(".since-passed:not([hidden])").wantText("Part A passed on")
+	tb.find(".since-passed").button("Show the changes").within(labBuildTimeout).click()
+	tb.find("dialog.changes").wantText("later.go (new)")
 	waitTrue(t, tb, "the first change to be reverted", loadTimeout, `(() => {
 		document.querySelector("dialog.changes > div").shadowRoot.querySelector("button")?.click();
 		return lab.save() === passed + "-- later.go --\npackage raft\n";

@@ -48,9 +48,9 @@ func TestFirstGapInThePage(t *testing.T) {
 	if !regexp.MustCompile(`Compiling… \| (.* \| )?Compiled in `).MatchString(said) {
 		t.Errorf("until the tests began, the page said: %s", said)
 	}
-	waitText(t, tb, ".summary", "Gap 1: ", labRunTimeout) // the summary shows only the gap, although the test passes
-	waitText(t, tb, ".rows[data-state=wrong] h2", "Gap 1: 1 of 7 cases fails.", labRunTimeout)
-	waitText(t, tb, ".rows [data-right=false]", "your reply was lost. S0 asks again.", labRunTimeout)
+	tb.find(".summary").wantText("Gap 1: ") // the summary shows only the gap, although the test passes
+	tb.find(".rows[data-state=wrong] h2").wantText("Gap 1: 1 of 7 cases fails.")
+	tb.find(".rows [data-right=false]").wantText("your reply was lost. S0 asks again.")
 	tb.waitGaps("1 When to vote, 2 A new term")
 	wantReadable(t, tb, "lab, half a rule")
 	tb.eval(`(() => {
@@ -60,11 +60,11 @@ func TestFirstGapInThePage(t *testing.T) {
 	tb.pressCtrlEnter()
 	tb.waitGaps("✓ When to vote, 2 A new term")
 	// The tests of later gaps do not run until the student reaches them.
-	waitText(t, tb, ".summary", "1 of 1 test passed. 2 more come with later gaps.", labRunTimeout)
+	tb.find(".summary").wantText("1 of 1 test passed. 2 more come with later gaps.")
 	waitFor(t, "the way to the next gap", labRunTimeout, func() error {
 		return tb.tryEval(`if (document.querySelector("button.next").hidden) throw new Error("there is none"); document.querySelector("button.next").click()`, nil)
 	})
-	tb.labPress(".files", "election.go")
+	tb.find(".files").button("election.go").within(labBuildTimeout).click()
 	tb.waitInEditor(".cm-line", "// GAP 1: When to vote…") // the instructions of a solved gap are folded
 	tb.pressCtrlEnter()
 	if r := tb.waitLabTest("ReElection2A"); r.State != "failed" ||
@@ -72,8 +72,8 @@ func TestFirstGapInThePage(t *testing.T) {
 		t.Errorf("the test of the next gap %s: %s", r.State, r.Report)
 	}
 	// The result names the broken rule, and links to the gap that is still open.
-	waitText(t, tb, "#test-ReElection2A:not([hidden]) .rest", "The rule: A server that has not voted", labRunTimeout)
-	waitText(t, tb, "#test-ReElection2A > .actions", "Go to gap 2: A new term", labRunTimeout)
+	tb.find("#test-ReElection2A:not([hidden]) .rest").wantText("The rule: A server that has not voted")
+	tb.find("#test-ReElection2A > .actions").wantText("Go to gap 2: A new term")
 	wantReadable(t, tb, "lab, failed")
 	var broken string
 	tb.eval(`lab.figure2().filter(({ state }) => state === "broken").map(({ text }) => text).join()`, &broken)
@@ -94,15 +94,15 @@ func TestFirstGapInThePage(t *testing.T) {
 		change(right, wrong);
 		void lab.run("ManyElections2A", 1);
 	})()`, nil)
-	waitText(t, tb, "#test-ManyElections2A > .actions", "Go to gap 1: When to vote", labRunTimeout)
+	tb.find("#test-ManyElections2A > .actions").wantText("Go to gap 1: When to vote")
 	tb.waitGaps("1 When to vote, ✓ A new term, ✓ Count the votes")
 	tb.eval(`right(); 0`, nil)
 	tb.pressCtrlEnter()
 	tb.waitGaps("✓ When to vote, ✓ A new term, ✓ Count the votes, 4 Commit")
 	// The link of a test contains the files, the test and the seed.
 	tb.keepCopiesIn("window.copied")
-	tb.labPress("#test-ManyElections2A", "Copy link")
-	waitText(t, tb, ".notice-line", "The link is copied", loadTimeout)
+	tb.find("#test-ManyElections2A").button("Copy link").within(labBuildTimeout).click()
+	tb.find(".notice-line").wantText("The link is copied")
 	var held string
 	tb.eval(`(async () => {
 		const asked = new URLSearchParams(new URL(copied).hash.slice(1)), work = atob(asked.get("work").replaceAll("-", "+").replaceAll("_", "/"));
@@ -186,7 +186,7 @@ func fullDisk(t *testing.T, tb *tab) {
 		const digits = Array.from({ length: 1_800_000 }, () => Math.random().toString(36)[2]).join("");
 		lab.write("large.go", "package raft // " + digits);
 	})()`, nil)
-	waitText(t, tb, ".notice-line", "Choose “Save as a file” in the menu before you leave", loadTimeout)
+	tb.find(".notice-line").wantText("Choose “Save as a file” in the menu before you leave")
 	tb.eval(`filling = false; filled.then(() => { indexedDB.deleteDatabase("others"); })`, nil)
 	waitTrue(t, tb, "the work to be kept again", loadTimeout, `document.querySelector(".notice-line").hidden`)
 }
@@ -203,8 +203,8 @@ func bringCheckout(t *testing.T, tb *tab) {
 		"6.5840/src/raft/old.go":         "// +build ignore\n\n" + raft,
 		"6.5840/src/raft/color_linux.go": color, "6.5840/src/raft/color_darwin.go": color,
 	}.Zip(t))
-	waitText(t, tb, ".notice-line", "This is homework.zip. Your previous work is under File", loadTimeout)
-	waitText(t, tb, ".files [aria-selected=true]", "raft.go", loadTimeout)
+	tb.find(".notice-line").wantText("This is homework.zip. Your previous work is under File")
+	tb.find(".files [aria-selected=true]").wantText("raft.go")
 	var found string
 	must.Succeed(t, tb.evalWithin(labBuildTimeout, `lab.build().then((problems) =>
 		lab.files().map(({ name }) => name).join(" ") + ": " + problems.map(({ message }) => message).join())`, &found))
@@ -212,14 +212,14 @@ func bringCheckout(t *testing.T, tb *tab) {
 		t.Errorf("the page has %s", found)
 	}
 	tb.fileMenu("Earlier versions")
-	tb.labPress("dialog.versions", "Restore")
+	tb.find("dialog.versions").button("Restore").within(labBuildTimeout).click()
 	waitTrue(t, tb, "the earlier version", loadTimeout, "lab.save() === before")
 }
 
 // findBug solves the first find-the-bug exercise by choosing the right event, rule and line.
 func findBug(t *testing.T, tb *tab) {
 	t.Helper()
-	waitText(t, tb, ".panel", "Run 1 of 10", loadTimeout)
+	tb.find(".panel").wantText("Run 1 of 10")
 	tb.eval(`(async () => {
 		const [{ finding, code }] = await (await fetch(document.querySelector("meta[name=bugs]").content)).json();
 		const press = (selector, text) => [...document.querySelectorAll(selector + " button")].find((button) => button.textContent === text).click();
@@ -231,14 +231,14 @@ func findBug(t *testing.T, tb *tab) {
 		press(".choices", finding.sentence);
 		press(".code", code.lines[code.from]);
 	})()`, nil)
-	waitText(t, tb, ".panel", "What the author thought", loadTimeout)
-	waitText(t, tb, "nav [data-done]", "1", loadTimeout)
+	tb.find(".panel").wantText("What the author thought")
+	tb.find("nav [data-done]").wantText("1")
 
 	// Switch to the other kind of exercise, which explains each answer immediately.
-	tb.click(".segments a:not([aria-current])")
-	waitText(t, tb, ".panel", "of the reference Raft", loadTimeout)
+	tb.find(".segments a:not([aria-current])").click()
+	tb.find(".panel").wantText("of the reference Raft")
 	tb.eval(`document.querySelector(".choices button").click()`, nil)
-	waitText(t, tb, ".choices [data-right=true]", "✓", loadTimeout)
+	tb.find(".choices [data-right=true]").wantText("✓")
 }
 
 // frameNeedsSandbox opens the frame for untrusted programs as a hostile page would, on a server with no header to

@@ -46,9 +46,9 @@ func TestLessonsFitPhones(t *testing.T) {
 		tb.view(size[0], size[1], "light")
 		for nth := 1; nth <= 15; nth++ {
 			what := fmt.Sprintf("lesson %d at %d×%d", nth, size[0], size[1])
-			waitText(t, tb, ".which", fmt.Sprintf("Lesson %d of 15", nth), stageTimeout)
+			tb.find(".which").wantText(fmt.Sprintf("Lesson %d of 15", nth))
 			tb.eval(`stage.speed = 2`, nil)
-			tb.click(".choices button")
+			tb.find(".choices button").click()
 			waitTrue(t, tb, what+" to end", stageTimeout, followButton)
 			waitTrue(t, tb, "the answer of "+what, spreadTimeout, answerIsInSight)
 			if nth == 2 && size[0] == 360 { // a caption that appears late makes the picture higher
@@ -59,7 +59,7 @@ func TestLessonsFitPhones(t *testing.T) {
 			}
 			look(t, tb, fmt.Sprintf("%d-%02d", size[0], nth))
 			if nth < 15 {
-				tb.click(".end .next")
+				tb.find(".end .next").click()
 			}
 		}
 		tb.eval(`localStorage.clear()`, nil)

@@ -38,15 +38,15 @@ const stageLeads = `s.servers.some((x) => x.up && x.role === "leader" && s.serve
 
 // stopFirstLeader does what the first lesson asks for: it stops the leader with two clicks, and
 // another server takes over.
-func stopFirstLeader(t *testing.T, tb interactiveTab) {
+func stopFirstLeader(t *testing.T, tb anyTab) {
 	t.Helper()
 	stageHas(t, tb, "a first leader", stageLeads)
 	waitTrue(t, tb, "the next frame", spreadTimeout, `!!document.querySelector("cluster-ring [data-role=leader]")`)
-	tb.click(`cluster-ring [data-role=leader] .disc`)
-	waitText(t, tb, "stage-scene .menu", "Stop", spreadTimeout)
-	tb.click(`stage-scene .menu button`)
+	tb.find(`cluster-ring [data-role=leader] .disc`).click()
+	tb.find("stage-scene .menu").wantText("Stop")
+	tb.find(`stage-scene .menu button`).click()
 	tb.press("++")
-	waitText(t, tb, "stage-scene [data-caption]", "with votes from", stageTimeout)
+	tb.find("stage-scene [data-caption]").wantText("with votes from")
 	stageHas(t, tb, "a pause at the election", `!stage.playing && s.servers.some((x) => x.up && x.role === "leader")`)
 	tb.eval(`stage.play()`, nil)
 	stageHas(t, tb, "another leader", `s.servers.some((x) => !x.up) && `+stageLeads)
@@ -87,9 +87,9 @@ func TestLearnPage(t *testing.T) {
 	tb := b.open(s.url + "learn/")
 	tb.view(390, 664, "light") // a phone's screen without the browser's bars
 	stageHas(t, tb, "a first leader", stageLeads)
-	tb.click(".choices button")
+	tb.find(".choices button").click()
 	stopFirstLeader(t, tb)
-	waitText(t, tb, ".why", "Not quite", spreadTimeout)
+	tb.find(".why").wantText("Not quite")
 	waitInSight(t, tb,
 		"cluster-ring .name, cluster-ring .standing, .said, .tasks .primary, .why, .goals [data-next]")
 	tb.view(windowWidth, windowHeight, "light")
@@ -113,7 +113,7 @@ func TestLearnPage(t *testing.T) {
 		var link string
 		tb.eval(`stage.link()`, &link)
 		friend := b.open(s.url + "learn/" + link)
-		waitText(t, friend, ".which", "Lesson 1", loadTimeout) // this text appears when the whole link is loaded
+		friend.find(".which").wantText("Lesson 1") // this text appears when the whole link is loaded
 		if is, was := friend.stageState(), tb.stageState(); is != was {
 			t.Errorf("the friend sees\n%s\ninstead of\n%s", is, was)
 		}
@@ -123,18 +123,18 @@ func TestLearnPage(t *testing.T) {
 		var up bool
 		tb.eval(`stage.state().servers[0].up`, &up)
 		tb.press("0")
-		waitText(t, tb, "stage-scene .menu", "S0", spreadTimeout)
+		tb.find("stage-scene .menu").wantText("S0")
 		tb.press("\r")
 		stageHas(t, tb, "S0 to stop or start", fmt.Sprintf(`s.servers[0].up === %v`, !up))
 	})
 	t.Run("another lesson does not keep the last one's sentence", func(t *testing.T) {
 		tb.eval(`stage.pause(), stage.run("cut 4")`, nil)
-		waitText(t, tb, "stage-scene .said", "S3 is cut off", spreadTimeout)
+		tb.find("stage-scene .said").wantText("S3 is cut off")
 		tb.eval(`void (location.hash = "lesson=3")`, nil)
-		waitText(t, tb, "stage-scene .said", "S0 leads", spreadTimeout)
+		tb.find("stage-scene .said").wantText("S0 leads")
 	})
 	t.Run("the trace has the lesson's own steps, and a click on one rewinds", func(t *testing.T) {
-		tb.labPress(".tools", "Details")
+		tb.find(".tools").button("Details").within(labBuildTimeout).click()
 		waitTrue(t, tb, "a trace without the last lesson", spreadTimeout, `(({ textContent: steps }) =>
 			steps.includes("S0 receives") && !steps.includes("disconnected"))(document.querySelector(".trace"))`)
 		tb.eval(`[...document.querySelectorAll(".trace [role=option]")]
@@ -144,62 +144,62 @@ func TestLearnPage(t *testing.T) {
 	})
 	t.Run("the logs show joint consensus, and its caption stays", func(t *testing.T) {
 		tb.eval(`void (location.hash = "14")`, nil)
-		waitText(t, tb, ".which", "Lesson 14", spreadTimeout)
+		tb.find(".which").wantText("Lesson 14")
 		tb.eval("stage.run(`impose 3 4 5 voters=(1 2 3 4 5)\npartition 1,2 3,4,5\nplay 1s`).catch(() => {})", nil)
 		waitTrue(t, tb, "the second election to be tagged as the violation", spreadTimeout,
 			`[...document.querySelectorAll(".trace [role=option]")]
 				.some((row) => /Violation.*becomes leader/.test(row.textContent))`)
 		waitTrue(t, tb, "the playhead to reach the violation", spreadTimeout,
 			`!document.querySelector("stage-scene .broken").hidden`)
-		waitText(t, tb, "cluster-logs [data-cut][data-role=leader] button", "leader", spreadTimeout)
-		tb.labPress(".tasks", "Start over")
+		tb.find("cluster-logs [data-cut][data-role=leader] button").wantText("leader")
+		tb.find(".tasks").button("Start over").within(labBuildTimeout).click()
 		stageHas(t, tb, "the lesson to start over", `stage.playing`)
-		tb.labPress(".tasks", "Change in two steps")
-		waitText(t, tb, "stage-scene [data-caption]", "Joint consensus", stageTimeout)
-		waitText(t, tb, ".quorums", "/3 ✓", spreadTimeout)
-		waitText(t, tb, ".quorums", "/5 ✓", spreadTimeout)
-		tb.labPress(".tasks", "Continue")
-		waitText(t, tb, "stage-scene [data-caption]", "five voters", stageTimeout)
-		tb.click("stage-controls .play")
+		tb.find(".tasks").button("Change in two steps").within(labBuildTimeout).click()
+		tb.find("stage-scene [data-caption]").wantText("Joint consensus")
+		tb.find(".quorums").wantText("/3 ✓")
+		tb.find(".quorums").wantText("/5 ✓")
+		tb.find(".tasks").button("Continue").within(labBuildTimeout).click()
+		tb.find("stage-scene [data-caption]").wantText("five voters")
+		tb.find("stage-controls .play").click()
 		for _, label := range []string{"old", "joint", "new"} {
-			waitText(t, tb, "stage-scene cluster-logs", label, spreadTimeout)
+			tb.find("stage-scene cluster-logs").wantText(label)
 		}
-		waitText(t, tb, "stage-scene .narration:not([data-caption])", "five voters", spreadTimeout)
+		tb.find("stage-scene .narration:not([data-caption])").wantText("five voters")
 	})
 	t.Run("a server's menu opens from the logs", func(t *testing.T) {
 		tb.eval(`void (location.hash = "15")`, nil)
-		waitText(t, tb, ".which", "Lesson 15", spreadTimeout)
-		tb.labPress(".tasks", "Skip the question")
-		tb.click(".tasks .primary")
-		waitText(t, tb, "stage-scene cluster-logs", "snapshot up to 5: x=3, term 2", spreadTimeout)
-		tb.click("cluster-logs [data-role=down] button")
-		tb.click("stage-scene .menu button")
-		waitText(t, tb, ".trace", "installs it", stageTimeout)
+		tb.find(".which").wantText("Lesson 15")
+		tb.find(".tasks").button("Skip the question").within(labBuildTimeout).click()
+		tb.find(".tasks .primary").click()
+		tb.find("stage-scene cluster-logs").wantText("snapshot up to 5: x=3, term 2")
+		tb.find("cluster-logs [data-role=down] button").click()
+		tb.find("stage-scene .menu button").click()
+		tb.find(".trace").wantText("installs it")
 	})
 	t.Run("a broken rule stops the world until one goes back", func(t *testing.T) {
 		tb.eval(`void (location.hash = "lesson=10")`, nil)
-		waitText(t, tb, ".which", "Lesson 10", spreadTimeout)
+		tb.find(".which").wantText("Lesson 10")
 		tb.eval("stage.run(`bug read-at-once\nread 1`).catch(() => {})", nil)
-		waitText(t, tb, "stage-scene .broken", "Fresh reads", spreadTimeout)
-		tb.click("stage-scene .broken button")
+		tb.find("stage-scene .broken").wantText("Fresh reads")
+		tb.find("stage-scene .broken button").click()
 		waitTrue(t, tb, "the world to go on", spreadTimeout,
 			`stage.playing && document.querySelector("stage-scene .broken").hidden`)
 	})
 	t.Run("a goal stays reached after a reload, until one starts over", func(t *testing.T) {
 		tb.eval(`void (location.hash = "13")`, nil)
-		waitText(t, tb, ".which", "Lesson 13", spreadTimeout)
+		tb.find(".which").wantText("Lesson 13")
 		tb.eval("stage.run(`restart 3\ntick 2`)", nil)
-		waitText(t, tb, ".goals [data-next]", "Start over", spreadTimeout)
+		tb.find(".goals [data-next]").wantText("Start over")
 		waitTrue(t, tb, "the 13th lesson, of number 11, to be kept", spreadTimeout,
 			`Boolean(JSON.parse(localStorage.getItem("tabraft.learn"))[11]?.story)`)
 		tb.reload()
-		waitText(t, tb, ".goals [data-next]", "Start over", loadTimeout)
+		tb.find(".goals [data-next]").wantText("Start over")
 	})
 	t.Run("a story goes on where it was when its tab was discarded", func(t *testing.T) {
 		tb.eval("stage.pause(), stage.run(`cut 2\nplay 100ms`).then(() => stage.step(-3))", nil)
 		was := tb.stageState()
 		tb = tb.discard(`"snapshot" in JSON.parse(sessionStorage["tabraft/story"])`)
-		waitText(t, tb, ".which", "Lesson 13", loadTimeout)
+		tb.find(".which").wantText("Lesson 13")
 		if is := tb.stageState(); is != was {
 			t.Errorf("it was\n%s\nand is\n%s", was, is)
 		}
@@ -208,7 +208,7 @@ func TestLearnPage(t *testing.T) {
 		tb.eval(`stage.lesson(3).then(() => stage.pause())`, nil)
 		was := tb.stageState()
 		tb.reload()
-		waitText(t, tb, ".which", "Lesson 3", loadTimeout)
+		tb.find(".which").wantText("Lesson 3")
 		stageHas(t, tb, "the pause", fmt.Sprintf(`!stage.playing && JSON.stringify(s) === %q`, was))
 	})
 	t.Run("a damaged link opens the first lesson, and says so", func(t *testing.T) {
@@ -219,7 +219,7 @@ func TestLearnPage(t *testing.T) {
 			location.hash = "s=damaged!";
 		})(document.querySelector("stage-scene .said"))`, nil)
 		waitTrue(t, tb, "the reason", spreadTimeout, `said.includes("This link is damaged") || said`)
-		waitText(t, tb, ".which", "Lesson 1 of", spreadTimeout)
+		tb.find(".which").wantText("Lesson 1 of")
 	})
 	t.Run("it opens without a network", func(t *testing.T) {
 		waitStored(t, tb, "")
@@ -280,14 +280,14 @@ func TestEveryLessonOpensAndPlays(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	tb := startBrowser(t, browserOptions{}).open(startServer(t).url + "learn/")
-	waitText(t, tb, ".which", "Lesson 1 ", stageTimeout)
+	tb.find(".which").wantText("Lesson 1 ")
 	tb.view(390, 664, "light")
 	tb.eval(`window.navigations = 0, navigation.addEventListener("currententrychange", () => navigations++)`, nil)
 	var ids []int
 	tb.eval(`stage.speed = 2, stage.numbers`, &ids)
 	for i, id := range ids {
 		title := fmt.Sprintf("Lesson %d of", i+1)
-		waitText(t, tb, ".which", title, spreadTimeout)
+		tb.find(".which").wantText(title)
 		var shared string
 		tb.eval(`stage.link()`, &shared)
 		for _, route := range []string{
@@ -296,13 +296,13 @@ func TestEveryLessonOpensAndPlays(t *testing.T) {
 			fmt.Sprintf(`document.querySelectorAll(".lessons a")[%d].click()`, i),
 		} {
 			tb.eval(`void (location.hash = "s=")`, nil)
-			waitText(t, tb, ".which", "A scenario", spreadTimeout)
+			tb.find(".which").wantText("A scenario")
 			tb.eval("void ("+route+")", nil)
-			waitText(t, tb, ".which", title, spreadTimeout)
+			tb.find(".which").wantText(title)
 		}
 		tb.view(1366, 657, "light")
 		wantWhole(t, tb, ".tasks legend, .choices button, .tasks .primary, .say p")
-		waitText(t, tb, ".tasks .primary", "Skip the question", spreadTimeout)
+		tb.find(".tasks .primary").wantText("Skip the question")
 		tb.view(390, 664, "light")
 		waitInSight(t, tb, ".tasks legend, .choices button")
 		waitTrue(t, tb, title+" to end", stageTimeout, `(() => {
@@ -329,28 +329,28 @@ func TestLessonAfterOtherMoves(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	tb := startBrowser(t, browserOptions{}).open(startServer(t).url + "learn/#10")
-	waitText(t, tb, ".which", "Lesson 10", stageTimeout)
+	tb.find(".which").wantText("Lesson 10")
 	tb.view(390, 664, "light")
-	tb.click(".choices button")
+	tb.find(".choices button").click()
 	t.Run("a dead end is explained in sight, and Start over leaves it", func(t *testing.T) {
-		tb.labPress(".tasks", "Hint")
+		tb.find(".tasks").button("Hint").within(labBuildTimeout).click()
 		tb.eval(`stage.run("heal 1")`, nil)
-		waitText(t, tb, ".tasks .primary", "Start over", spreadTimeout)
+		tb.find(".tasks .primary").wantText("Start over")
 		const shown = ".hint:not(:empty, [hidden])"
 		must.Succeed(t, countOf(tb, shown, 1))
 		wantWhole(t, tb, shown)
-		tb.click(".tasks .primary")
-		waitText(t, tb, ".tasks .primary", "Read from S0", spreadTimeout)
+		tb.find(".tasks .primary").click()
+		tb.find(".tasks .primary").wantText("Read from S0")
 	})
 	tb.view(windowWidth, windowHeight, "light")
 	t.Run("a violation locks the rules, and stays in its lesson", func(t *testing.T) {
 		for _, label := range []string{"Read from S0", "Answer reads immediately", "Read from S0 again"} {
-			tb.labPress(".tasks", label)
+			tb.find(".tasks").button(label).within(labBuildTimeout).click()
 		}
-		waitText(t, tb, "stage-scene .broken", "Fresh reads", spreadTimeout)
+		tb.find("stage-scene .broken").wantText("Fresh reads")
 		waitTrue(t, tb, "a locked checkbox", spreadTimeout, `document.querySelector(".flaws :checked").disabled`)
-		tb.click(".end .next")
-		waitText(t, tb, ".which", "Lesson 11", spreadTimeout)
+		tb.find(".end .next").click()
+		tb.find(".which").wantText("Lesson 11")
 		var said string
 		tb.eval(`new Promise(requestAnimationFrame).then(() => document.querySelector(".said").textContent)`, &said)
 		if strings.Contains(said, "Fresh reads") {
@@ -360,15 +360,15 @@ func TestLessonAfterOtherMoves(t *testing.T) {
 	t.Run("a link that is too long for a QR code is shared without one", func(t *testing.T) {
 		const incompressible = `crypto.getRandomValues(new BigUint64Array(400)).join("")`
 		tb.eval(`stage.pause(), stage.run("propose leader " + `+incompressible+`)`, nil)
-		tb.labPress(".tools", "Share")
-		waitText(t, tb, "dialog.share", "Link to this moment", spreadTimeout)
-		tb.labPress("dialog.share", "Done")
+		tb.find(".tools").button("Share").within(labBuildTimeout).click()
+		tb.find("dialog.share").wantText("Link to this moment")
+		tb.find("dialog.share").button("Done").within(labBuildTimeout).click()
 	})
 	t.Run("an explanation links to the story that it names", func(t *testing.T) {
 		const steps = "cut 1\nplay 400ms\npropose 1 x=1\npropose leader x=2\nheal\nplay 1s"
 		tb.eval(fmt.Sprintf(`stage.open("6").then(() => stage.run(%q))`, steps), nil)
-		tb.click(".why a")
-		waitText(t, tb, ".which", "prevote", spreadTimeout)
+		tb.find(".why a").click()
+		tb.find(".which").wantText("prevote")
 	})
 }
 
@@ -384,7 +384,7 @@ func TestLessonsShowNoUnnamedControlWhileLoading(t *testing.T) {
 				if (!name && control.checkVisibility()) unnamed.add(control.parentElement.outerHTML.slice(0, 200));
 			}
 		}).observe(document, { childList: true, subtree: true })`})
-	waitText(t, tb, "stage-rules", "Safety holds", loadTimeout)
+	tb.find("stage-rules").wantText("Safety holds")
 	var unnamed []string
 	tb.eval("[...unnamed]", &unnamed)
 	for _, parent := range unnamed {

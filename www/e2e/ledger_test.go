@@ -32,7 +32,7 @@ func newLedger(t *testing.T) *ledger {
 // startFriend starts a browser that stays in two rooms of its own, and returns those.
 func startFriend(t *testing.T, signaling *server) (rooms []client.Room) {
 	tb := startBrowser(t, browserOptions{}).open(signaling.url + "docs/")
-	waitText(t, tb, "main h1", "Manual", loadTimeout)
+	tb.find("main h1").wantText("Manual")
 	for range 2 {
 		rooms = append(rooms, roomOfLink(tb, `import("/tabraft.js")
 			.then(({ join }) => join({ room: "new", quorum: "dynamic" })).then((c) => c.state().room.link)`))

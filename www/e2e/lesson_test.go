@@ -104,20 +104,20 @@ func TestLargeTextFitsASmallProjector(t *testing.T) {
 	tb.front()
 	tb.view(1280, 720, "light")
 	const fits = `document.documentElement.scrollHeight <= innerHeight || document.documentElement.scrollHeight`
-	tb.clickText("tabraft-room summary", "More")
-	tb.clickText("tabraft-room button", "Teaching tools")
+	tb.find("tabraft-room").button("More").click()
+	tb.find("tabraft-room").button("Teaching tools").click()
 	tb.eval(`tabraft.teach({ checkQuorum: false })`, nil) // adds the banner
 	tb.press("/frobnicate" + kb.Enter)
-	waitText(t, tb, answers, "frobnicate", spreadTimeout)
+	tb.find(answers).wantText("frobnicate")
 	waitInSight(t, tb, "tabraft-console input, "+answers+" > :last-child")
 	waitTrue(t, tb, "the room to fit", spreadTimeout, fits)
 	look(t, tb, "room")
 
 	tb.navigate(r.server.url + "learn/#8")
-	waitText(t, tb, ".which", "Lesson 8", stageTimeout)
+	tb.find(".which").wantText("Lesson 8")
 	waitTrue(t, tb, "the lesson to fit", spreadTimeout, fits)
 	look(t, tb, "lesson")
-	tb.click(".tools .share")
-	waitText(t, tb, "dialog.share", "Link to this moment", spreadTimeout)
+	tb.find(".tools .share").click()
+	tb.find("dialog.share").wantText("Link to this moment")
 	look(t, tb, "share")
 }

@@ -255,7 +255,7 @@ func (l *sharedList) takeRandomStep(random *rand.Rand) {
 }
 
 // withIndexedDB is a browser in which tabraft stores its servers as in Firefox.
-var withIndexedDB = browserOptions{flags: map[string]any{"user-agent": "Firefox/1"}}
+var withIndexedDB = browserOptions{userAgent: firefoxAgent}
 
 func TestSearchForOldLists(t *testing.T) {
 	tier.Nightly(t)

@@ -72,12 +72,12 @@ func machineAfterForcedCluster(t *testing.T, tb *tab) {
 	tb.front()
 	tb.eval("tabraft.crash()", nil)
 	waitTrue(t, tb, "a refusal", spreadTimeout, `list.dispatch("g").then(() => false, () => true)`)
-	tb.click(showMap)
-	waitText(t, tb, theMap, "Lost in the crash", spreadTimeout)
+	tb.find(showMap).click()
+	tb.find(theMap).wantText("Lost in the crash")
 	waitTrue(t, tb, "no count of keys", spreadTimeout,
 		`document.querySelector("tabraft-map .summary").textContent === ""`)
 	tb.eval("tabraft.restart()", nil)
-	waitText(t, tb, theMap, "1 key", gatherTimeout)
+	tb.find(theMap).wantText("1 key")
 	tb.eval(`list.dispatch("h")`, nil)
 	wantList(t, "abcdefh", tb)
 }

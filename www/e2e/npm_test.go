@@ -147,14 +147,14 @@ func TestPackageInVite(t *testing.T) {
 	// Strict mode mounts each component twice, in the development server only.
 	address := p.develop("vite")
 	tabs := threeTabs(t, address, byBroadcast)
-	waitText(t, tabs[2], "main", "green", spreadTimeout)
+	tabs[2].find("main").wantText("green")
 
 	tabs[0].eval("add(5)", nil)
-	waitText(t, tabs[2], "main", "colour:colour:5", spreadTimeout)
+	tabs[2].find("main").wantText("colour:colour:5")
 	tabs[2].eval(`setName("other")`, nil)
-	waitText(t, tabs[2], "main", "other::0", spreadTimeout)
+	tabs[2].find("main").wantText("other::0")
 	tabs[2].eval("add(2)", nil)
-	waitText(t, tabs[2], "main", "other::2", spreadTimeout)
+	tabs[2].find("main").wantText("other::2")
 	var said string
 	tabs[2].eval(`[...drawn].filter((text) => text.startsWith("other")).join(" ")`, &said)
 	if said != "other::0 other::2" {
@@ -167,7 +167,7 @@ func TestPackageInVite(t *testing.T) {
 	}
 
 	p.build()
-	waitText(t, threeTabs(t, p.serve("dist"), byBroadcast)[1], "main", "green", spreadTimeout)
+	threeTabs(t, p.serve("dist"), byBroadcast)[1].find("main").wantText("green")
 
 	p.text()
 	p.build()
@@ -179,8 +179,8 @@ func TestPackageInVite(t *testing.T) {
 	first.eval(`void text.insert(0, "one ")`, nil)
 	second.eval(`void text.insert(0, "two ")`, nil)
 	for _, tb := range []*tab{first, second} {
-		waitText(t, tb, "main", "one", spreadTimeout)
-		waitText(t, tb, "main", "two", spreadTimeout)
+		tb.find("main").wantText("one")
+		tb.find("main").wantText("two")
 	}
 }
 

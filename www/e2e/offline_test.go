@@ -168,7 +168,7 @@ func TestManualOffline(t *testing.T) {
 	mustCall(tb, network.ClearBrowserCache, cdp.Empty{})
 	for _, page := range append([][3]string{{"lab/room/", "h1", "needs the network"}}, visited...) {
 		tb.navigate(s.url + page[0])
-		waitText(t, tb, page[1], page[2], loadTimeout)
+		tb.find(page[1]).wantText(page[2])
 	}
 	waitTrue(t, tb, "the search field", loadTimeout, `document.querySelector("manual-search input") !== null`)
 	for _, word := range []string{"deadlock", "printf"} {

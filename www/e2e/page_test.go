@@ -80,7 +80,7 @@ func keyboard(t *testing.T, r *room, tb *tab) {
 	r.waitAcked(tb)
 	tb.press("get colour")
 	tb.press(kb.Enter)
-	waitText(t, tb, answers, `colour = "green"`, spreadTimeout)
+	tb.find(answers).wantText(`colour = "green"`)
 	tb.press(kb.ArrowUp + kb.ArrowUp)
 	var line string
 	tb.eval("document.activeElement.value", &line)
@@ -104,14 +104,14 @@ func keyboard(t *testing.T, r *room, tb *tab) {
 	r.waitAcked(tb)
 	tb.eval(`document.execCommand("insertText", false, "get cafe\u0301")`, nil)
 	tb.press(kb.Enter)
-	waitText(t, tb, answers, "caf\u00e9 = \"very good\"  ·  as of", spreadTimeout)
-	tb.click(showMap)
+	tb.find(answers).wantText("caf\u00e9 = \"very good\"  ·  as of")
+	tb.find(showMap).click()
 	translate(t, tb)
 	r.acked["colour"] = "blue19"
 	tb.eval(`document.querySelector("#command").focus()`, nil)
 	tb.press("nonsense")
 	tb.press(kb.Enter)
-	waitText(t, tb, answers, "help", spreadTimeout)
+	tb.find(answers).wantText("help")
 }
 
 // translate imitates a browser's page translation, which replaces every text that is not marked as exempt. Names, keys
@@ -161,8 +161,8 @@ func translate(t *testing.T, tb *tab) {
 func textIsNotHTML(t *testing.T, r *room, tb *tab) {
 	const markup = `<img src=x onerror="window.injected=1">`
 	r.put(tb, markup, markup)
-	tb.click(showMap)
-	waitText(t, tb, theMap, markup, spreadTimeout)
+	tb.find(showMap).click()
+	tb.find(theMap).wantText(markup)
 	var harmed bool
 	tb.eval(`window.injected !== undefined || document.querySelector("img[src=x]") !== null`, &harmed)
 	if harmed {
@@ -174,10 +174,10 @@ func textIsNotHTML(t *testing.T, r *room, tb *tab) {
 // the server was down.
 func logTableHasNoHoles(t *testing.T, r *room, tb *tab) {
 	tb.eval(`document.querySelector("tabraft-welcome").end()`, nil)
-	waitText(t, tb, "tabraft-log", "2 internal entries", spreadTimeout)
-	tb.click("tabraft-log .entry button")
-	waitText(t, tb, "tabraft-log", "no-op", spreadTimeout)
-	tb.click("tabraft-log .fold")
+	tb.find("tabraft-log").wantText("2 internal entries")
+	tb.find("tabraft-log .entry button").click()
+	tb.find("tabraft-log").wantText("no-op")
+	tb.find("tabraft-log .fold").click()
 	for range 3 {
 		from := tb.state().LastIndex
 		tb.eval(`(async () => {
@@ -186,10 +186,10 @@ func logTableHasNoHoles(t *testing.T, r *room, tb *tab) {
 		})(), true`, nil)
 		waitState(t, "the log to grow", spreadTimeout, func(s State) bool { return s.LastIndex >= from+300 }, tb)
 		tb.eval("tabraft.crash()", nil)
-		waitText(t, tb, notice, "restart", spreadTimeout)
+		tb.find(notice).wantText("restart")
 		tb.eval("tabraft.restart()", nil)
 		r.waitCluster(1, tb)
-		waitText(t, tb, notice, "this tab leads", spreadTimeout)
+		tb.find(notice).wantText("this tab leads")
 		wantWholeLog(t, tb)
 	}
 }

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"os"
 	"testing"
 
 	"tabraft/raft/testkit/must"
@@ -21,6 +22,8 @@ type nativePeer struct {
 	run func(program string, args ...string) (string, []string)
 	// more holds additional arguments for `tabraft peer`.
 	more []string
+	// realTimeouts leaves the server its real election timeout: see grace.go.
+	realTimeouts bool
 }
 
 // startPeer starts a native server that joins the room of an invite link. It is stopped when the test ends.
@@ -52,7 +55,11 @@ func (p *nativePeer) start() {
 	if p.run != nil {
 		name, args = p.run(name, args...)
 	}
-	life, err := startProcess(name, args...)
+	env := os.Environ()
+	if !p.realTimeouts {
+		env = append(env, graceVariable)
+	}
+	life, err := startProcessWith(processOptions{env: env}, name, args...)
 	must.Succeed(p.t, err)
 	p.life = life
 	if _, err := life.line("tabraft peer: this is ", peerTimeout); err != nil {

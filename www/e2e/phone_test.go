@@ -26,9 +26,9 @@ func TestPhoneStartsWithTheLessons(t *testing.T) {
 	r := startRoom(t, browserOptions{})
 	tb := r.browser.openOnTouchScreen(r.server.url)
 	for _, part := range []string{"tabraft-welcome", tourStep} { // the first visit, and the next one
-		waitText(t, tb, "body.up "+part, "pause hidden tabs", gatherTimeout)
+		tb.find("body.up " + part).wantText("pause hidden tabs")
 		wantReadable(t, tb, "phone "+part)
-		tb.click(part + " .primary")
+		tb.find(part + " .primary").click()
 		waitTrue(t, tb, "the lessons", loadTimeout, `location.pathname === "/learn/"`)
 		tb.navigate(r.server.url)
 	}
@@ -39,9 +39,9 @@ func TestPhoneNamesItsPausedTabs(t *testing.T) {
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	first := r.browser.openOnTouchScreen(r.server.url)
-	waitText(t, first, "body.up tabraft-welcome", "Try tabs anyway", gatherTimeout)
-	first.click("tabraft-welcome .quiet")
-	waitText(t, first, "tabraft-tour .action", "Open another tab", spreadTimeout)
+	first.find("body.up tabraft-welcome").wantText("Try tabs anyway")
+	first.find("tabraft-welcome .quiet").click()
+	first.find("tabraft-tour .action").wantText("Open another tab")
 	tabs := []*tab{first, r.browser.openOnTouchScreen(first.state().Room.Link)}
 	leader := r.waitCluster(2, tabs...)
 	visible := except(tabs, leader)[0]
@@ -49,7 +49,7 @@ func TestPhoneNamesItsPausedTabs(t *testing.T) {
 
 	leader.lifecycle(page.SetWebLifecycleStateStateFrozen)
 	for _, part := range []string{tourStep, notice} {
-		waitText(t, visible, part, "pause hidden tabs", leadTimeout)
+		visible.find(part).wantText("pause hidden tabs")
 	}
 	waitFor(t, "the frozen tab to drop its name and its star", spreadTimeout, func() error {
 		all, err := r.browser.targets()

@@ -73,9 +73,9 @@ func TestRoomsGuide(t *testing.T) {
 	// alone.
 	name := host.state().Name
 	host.close()
-	waitText(t, guest, "#notice", "Waiting for "+name, gatherTimeout)
+	guest.find("#notice").wantText("Waiting for " + name)
 	waitTrue(t, guest, "the offer to continue", gatherTimeout, "!continueButton.hidden")
-	guest.click("#continueButton")
+	guest.find("#continueButton").click()
 	waitQuorum(t, 1, guest)
 	c.put(guest, "found", "anew")
 	c.waitAcked(guest)

@@ -113,7 +113,7 @@ func checkReleasedLab(t *testing.T, r release) {
 			t.Errorf("%s is\n%s", f.Name, text)
 		}
 	}
-	waitText(t, tb, "#test-InitialElection2A", "failed", spreadTimeout)
+	tb.find("#test-InitialElection2A").wantText("failed")
 	tb.close()
 
 	file := r.path("myraft.txtar")
@@ -149,7 +149,7 @@ func checkReleasedLinks(t *testing.T, r release) {
 		t.Run(name, func(t *testing.T) {
 			tb := b.open(s.link(links[name]))
 			defer tb.close()
-			waitText(t, tb, shows[0], shows[1], loadTimeout)
+			tb.find(shows[0]).wantText(shows[1])
 			if name == "lab, a test and a seed" {
 				// Unlike the stored result, the link's run has a report.
 				if r := tb.waitLabTest("InitialElection2A"); r.Again != "Run again with seed 7" || r.Report == "" {

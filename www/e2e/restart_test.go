@@ -26,11 +26,11 @@ func TestBrowserAndServerKilled(t *testing.T) {
 	r.put(first, "alone", "yes")
 	r.waitAcked(first)
 	first.front()
-	waitText(t, first, notice, "nothing is lost", spreadTimeout)
-	waitText(t, first, "tabraft-ring", "in this tab", spreadTimeout)
-	first.click("tabraft-banner button") // the "New room" button
-	waitText(t, first, "tabraft-banner button", "Back to room", loadTimeout)
-	first.click("tabraft-banner button")
+	first.find(notice).wantText("nothing is lost")
+	first.find("tabraft-ring").wantText("in this tab")
+	first.find("tabraft-banner button").click() // the "New room" button
+	first.find("tabraft-banner button").wantText("Back to room")
+	first.find("tabraft-banner button").click()
 	r.waitAlone(first, 2)
 	r.waitAcked(first)
 	tabs = []*tab{first, r.openTab(), r.openTab()}

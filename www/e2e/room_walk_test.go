@@ -90,7 +90,7 @@ type roomStep struct {
 
 func (w *roomWalk) steps() []roomStep {
 	follow := func(selector string) func(*walkTab) {
-		return func(tb *walkTab) { w.load(tb, tb.room(), func() { tb.click(selector) }) }
+		return func(tb *walkTab) { w.load(tb, tb.room(), func() { tb.find(selector).click() }) }
 	}
 	inNewTab := func(open func(*walkTab)) func(*walkTab) {
 		return func(tb *walkTab) {
@@ -104,28 +104,28 @@ func (w *roomWalk) steps() []roomStep {
 		{"follow a link", follow("#link")},
 		{"follow a link without a referrer", follow("#private")},
 		{"follow a link to a page without a provider, and one back", func(tb *walkTab) {
-			w.viaStaticPage(tb, tb.room(), func() { tb.click("#static") })
+			w.viaStaticPage(tb, tb.room(), func() { tb.find("#static").click() })
 		}},
 		{"follow anchors on a page without a provider, and a link back", func(tb *walkTab) {
 			w.openAnchors(tb)
-			tb.rooms = []string{w.leave(tb, tb.room(), func() { tb.click("#link") })}
+			tb.rooms = []string{w.leave(tb, tb.room(), func() { tb.find("#link").click() })}
 		}},
 		{"follow anchors on a page without a provider, use its bookmark, and follow its link", func(tb *walkTab) {
 			w.openAnchors(tb)
 			w.viaStaticPage(tb, theOwnRoom, func() { tb.navigate(w.page + "static") })
 		}},
 		{"open a new tab from a page without a provider", func(tb *walkTab) {
-			w.leave(tb, "none", func() { tb.click("#static") })
-			w.add(w.browser.adopt(newTab(w.t, w.browser.pages, func() { tb.click("#blank") })), theOwnRoom)
+			w.leave(tb, "none", func() { tb.find("#static").click() })
+			w.add(w.browser.adopt(newTab(w.t, w.browser.pages, func() { tb.find("#blank").click() })), theOwnRoom)
 			tb.front()
-			tb.rooms = []string{w.leave(tb, tb.room(), func() { tb.click("#link") })}
+			tb.rooms = []string{w.leave(tb, tb.room(), func() { tb.find("#link").click() })}
 		}},
 		{"reload after a router has dropped the invitation", func(tb *walkTab) {
 			reload := func() { tb.leaveBy(`history.pushState(history.state, "", "routed"), location.reload()`) }
 			tb.rooms = []string{w.leave(tb, tb.room(), reload)}
 		}},
 		{"go back", w.goBack},
-		{"follow a link with a target", inNewTab(func(tb *walkTab) { tb.click("#blank") })},
+		{"follow a link with a target", inNewTab(func(tb *walkTab) { tb.find("#blank").click() })},
 		{"middle-click a link", w.openInBackground},
 		{"middle-click a link in an older own room, and use a bookmark in a new tab", func(tb *walkTab) {
 			w.enterOlderOwnRoom(tb)
@@ -134,9 +134,9 @@ func (w *roomWalk) steps() []roomStep {
 			w.drop(tb).close()
 			w.bookmarkInNewTab(nil)
 		}},
-		{"let a script open a tab", inNewTab(func(tb *walkTab) { tb.click("#script") })},
+		{"let a script open a tab", inNewTab(func(tb *walkTab) { tb.find("#script").click() })},
 		{"use a bookmark", func(tb *walkTab) {
-			tb.click("#text") // a recent click must not count
+			tb.find("#text").click() // a recent click must not count
 			w.load(tb, theOwnRoom, func() { tb.navigate(w.page) })
 		}},
 		{"use a bookmark in a new tab", w.bookmarkInNewTab},
@@ -219,16 +219,16 @@ func (w *roomWalk) load(tb *walkTab, want string, action func()) {
 
 func (w *roomWalk) viaStaticPage(tb *walkTab, want string, open func()) {
 	w.leave(tb, "none", open)
-	tb.rooms = []string{w.leave(tb, want, func() { tb.click("#link") })}
+	tb.rooms = []string{w.leave(tb, want, func() { tb.find("#link").click() })}
 }
 
 // openAnchors goes from a friend's room to the page without a provider, and adds two history entries there.
 func (w *roomWalk) openAnchors(tb *walkTab) {
 	w.openInvitation(tb)
-	w.leave(tb, "none", func() { tb.click("#static") })
-	tb.click("#faq")
+	w.leave(tb, "none", func() { tb.find("#static").click() })
+	tb.find("#faq").click()
 	waitTrue(w.t, tb, "the first anchor", loadTimeout, `location.hash === "#faq"`)
-	tb.click("#top")
+	tb.find("#top").click()
 	waitTrue(w.t, tb, "the second anchor", loadTimeout, `location.href.endsWith("#")`)
 }
 
@@ -247,7 +247,7 @@ func (w *roomWalk) waitChange(tb *walkTab, want string) {
 }
 
 func (w *roomWalk) createRoom(tb *walkTab) {
-	tb.click("#new")
+	tb.find("#new").click()
 	waitTrue(w.t, tb, "a new room", loadTimeout, fmt.Sprintf("![undefined, %q].includes(window.shown)", tb.room()))
 	tb.rooms = append(tb.rooms, w.waitRoom(tb.tab, aNewRoom))
 }
@@ -260,7 +260,7 @@ func (w *roomWalk) goBack(tb *walkTab) {
 	tb.rooms = tb.rooms[:len(tb.rooms)-1]
 	tb.leaveBy("history.back()")
 	w.waitChange(tb, tb.room())
-	w.load(tb, tb.room(), func() { tb.click("#link") })
+	w.load(tb, tb.room(), func() { tb.find("#link").click() })
 }
 
 func (w *roomWalk) bookmarkInNewTab(*walkTab) { w.add(w.browser.open(w.page), theOwnRoom) }
@@ -296,7 +296,7 @@ func (w *roomWalk) crash(tb *walkTab) {
 			w.drop(other).close()
 		}
 	}
-	tb.click("#text")
+	tb.find("#text").click()
 	w.drop(tb).crash()
 }
 
@@ -311,5 +311,5 @@ func (w *roomWalk) drop(tb *walkTab) *tab {
 }
 
 func middleClick(tb *tab, selector string) {
-	clickOn(tb.t, tb, firstMatch(selector), func(at point) { tb.pressButton("middle", at) })
+	tb.find(selector).clickWith(func(at point) { tb.pressButton("middle", at) })
 }

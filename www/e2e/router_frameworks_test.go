@@ -56,9 +56,9 @@ func switchLists(t *testing.T, page string, f framework) {
 	path, _, _ := strings.Cut(m.invitation, "#")
 	guest := m.people[2]
 	guest.tab = guest.browser.open(page + "lists/new")
-	waitText(t, guest, "main", "You need an invitation", loadTimeout)
+	guest.find("main").wantText("You need an invitation")
 	guest.navigate(path)
-	waitText(t, guest, "main", "You need an invitation", loadTimeout)
+	guest.find("main").wantText("You need an invitation")
 
 	guest.leaveBy(fmt.Sprintf("location.assign(%q)", m.invitation))
 	m.waitInList(guest)
@@ -77,11 +77,11 @@ func switchLists(t *testing.T, page string, f framework) {
 	f.followLink(guest.tab, strings.TrimPrefix(path, strings.TrimSuffix(page, "/")))
 	m.waitInList(guest)
 	m.add(guest)
-	waitText(t, other.owner, "ul", "Hasty", spreadTimeout)
+	other.owner.find("ul").wantText("Hasty")
 	waitTrue(t, guest, "only this list's items", spreadTimeout, `!/Hasty/.test(document.body.innerText)`)
 
 	guest.leaveBy(fmt.Sprintf("location.assign(%q)", m.invitation[:len(m.invitation)-3]))
-	waitText(t, guest, "main", "Copy all of it", loadTimeout)
+	guest.find("main").wantText("Copy all of it")
 	guest.navigate(path)
 	m.waitInList(guest)
 	m.add(guest)

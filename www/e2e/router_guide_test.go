@@ -79,7 +79,7 @@ func walkThroughLists(t *testing.T, page string, signaling *server) {
 
 	// No room opens without a key, not even the one that would be created.
 	w.navigate(page + "lists/new")
-	waitText(t, w.tab, "main", "You need an invitation", loadTimeout)
+	w.tab.find("main").wantText("You need an invitation")
 	// The first key is kept even if the user signs in before the page has joined.
 	w.navigate(page + w.invitation(w.lists[0])[1:])
 	waitTrue(t, w.tab, "the key", loadTimeout,
@@ -128,7 +128,7 @@ func (w *listWalk) steps() []listStep {
 		{"sign in", w.signIn},
 		{"open a damaged invitation, and then the list", func() {
 			w.eval(fmt.Sprintf(`location.hash = "room=%s&key=damaged"`, w.current), nil)
-			waitText(w.t, w.tab, "main", "This invitation is damaged", loadTimeout)
+			w.tab.find("main").wantText("This invitation is damaged")
 			w.navigate(w.page + "lists/" + w.current)
 			w.expect(w.current)
 		}},
@@ -155,17 +155,17 @@ func (w *listWalk) followInvitation() {
 func (w *listWalk) createList() {
 	w.navigate(w.page)
 	inReact.waitForStartPage(w.t, w.tab)
-	w.click("button")
-	link := waitText(w.t, w.tab, "output", "#room=", loadTimeout)
+	w.find("button").click()
+	link := w.tab.find("output").wantText("#room=")
 	room := roomOfLink(w.tab, `document.querySelector("output").textContent`)
 	if want := w.page + w.invitation(room)[1:]; link != want {
 		w.t.Errorf("the invitation is %s, want %s", link, want)
 	}
 	w.lists = append(w.lists, room)
 	w.expect(room.Name)
-	w.click("input[name=item]")
+	w.find("input[name=item]").click()
 	w.press("milk at " + room.Name + "\r")
-	waitText(w.t, w.tab, "ul", "milk", spreadTimeout)
+	w.tab.find("ul").wantText("milk")
 }
 
 // signIn visits another origin, which redirects to the list's path as an identity provider does.
@@ -178,7 +178,7 @@ func (w *listWalk) signIn() {
 		fmt.Fprint(response, `<!doctype html><form method="post"><button>Sign in</button></form>`)
 	}))
 	w.leaveBy(fmt.Sprintf("location.href = %q", provider))
-	waitText(w.t, w.tab, "form", "Sign in", loadTimeout)
-	w.click("form button")
+	w.tab.find("form").wantText("Sign in")
+	w.find("form button").click()
 	w.expect(w.current)
 }

@@ -144,8 +144,8 @@ func (m *meeting) createList(page string) {
 	m.owner.tab, m.owner.isInList = m.owner.browser.open(page), true
 	m.waitForStartPage(m.t, m.owner.tab)
 	m.owner.eval(recordRequests, nil)
-	m.owner.click("button")
-	m.invitation = waitText(m.t, m.owner, "output", "#room=", loadTimeout)
+	m.owner.find("button").click()
+	m.invitation = m.owner.find("output").wantText("#room=")
 	m.add(m.owner)
 	waitTrue(m.t, m.owner, "no request for an invitation", spreadTimeout, "window.hasAsked === false")
 }
@@ -164,14 +164,14 @@ func createListWithoutTheProgram(t *testing.T, page string, f framework) {
 	failToCreateList(t, tb)
 
 	block(false)
-	tb.click("button")
-	first := waitText(t, tb, "output", "#room=", loadTimeout)
+	tb.find("button").click()
+	first := tb.find("output").wantText("#room=")
 
 	block(true)
 	f.followLink(tb, "/")
 	f.waitForStartPage(t, tb)
-	tb.click("button")
-	if second := waitText(t, tb, "output", "#room=", loadTimeout); second == first {
+	tb.find("button").click()
+	if second := tb.find("output").wantText("#room="); second == first {
 		t.Errorf("both lists have the invitation %s", first)
 	}
 }
@@ -184,14 +184,14 @@ func createListAfterAnError(t *testing.T, page string, deploy func()) {
 	failToCreateList(t, tb)
 
 	deploy()
-	tb.click("button")
-	waitText(t, tb, "output", "#room=", loadTimeout)
+	tb.find("button").click()
+	tb.find("output").wantText("#room=")
 }
 
 // failToCreateList presses "New list", and waits for an error that names the program.
 func failToCreateList(t *testing.T, tb *tab) {
 	tb.eval(`window.alert = (text) => { window.alerted = text }`, nil)
-	tb.click("button")
+	tb.find("button").click()
 	waitTrue(t, tb, "an error, and a button that works", loadTimeout,
 		`/not created.*tab\.wasm/.test(window.alerted) && !document.querySelector("button").disabled`)
 }
@@ -204,14 +204,14 @@ func (m *meeting) followTheGuidesTable() {
 	m.open(first)
 	m.add(first)
 	m.leaveByLink(m.owner)
-	waitText(m.t, first, "main", rows[0][1], loadTimeout)
-	waitText(m.t, first, "ul", m.acknowledged[len(m.acknowledged)-1], loadTimeout)
+	first.find("main").wantText(rows[0][1])
+	first.find("ul").wantText(m.acknowledged[len(m.acknowledged)-1])
 	m.close(first)
 	m.open(second)
-	waitText(m.t, second, "main", rows[1][1], loadTimeout)
+	second.find("main").wantText(rows[1][1])
 	m.open(m.owner)
 	m.addItem(m.owner, rows[2][1])
-	waitText(m.t, second, "ul", rows[2][1], loadTimeout)
+	second.find("ul").wantText(rows[2][1])
 	m.add(second)
 }
 
@@ -241,7 +241,7 @@ func (m *meeting) open(p *person) {
 }
 
 func (m *meeting) waitInList(p *person) {
-	waitText(m.t, p, "output", m.invitation, loadTimeout)
+	p.find("output").wantText(m.invitation)
 	p.isInList = true
 }
 

@@ -110,7 +110,7 @@ func (w *roomWalk) routerSteps() []roomStep {
 			w.routeToOtherRoom(tb)
 			w.createRoom(tb)
 		})},
-		{"follow an anchor, and refresh", thenRefresh(func(tb *walkTab) { tb.click("#rules") })},
+		{"follow an anchor, and refresh", thenRefresh(func(tb *walkTab) { tb.find("#rules").click() })},
 		{"follow a router's link to an anchor, and refresh", thenRefresh(func(tb *walkTab) {
 			followRouterLink(tb.tab, w.otherRoute(tb)+"#faq")
 		})},
@@ -163,7 +163,7 @@ func followRouterLink(tb *tab, to string) {
 	t := tb.browser.t
 	tb.eval(fmt.Sprintf("router.setTarget(%q)", to), nil)
 	waitTrue(t, tb, "the link", loadTimeout, fmt.Sprintf("router.target === %q", to))
-	tb.click("#target")
+	tb.find("#target").click()
 	waitTrue(t, tb, "the page "+to, loadTimeout, fmt.Sprintf(`router.path === %q.split("#")[0]`, to))
 }
 

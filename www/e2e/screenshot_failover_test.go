@@ -60,7 +60,7 @@ func recordFailover(t *testing.T) {
 	term := followers[0].state().Term
 	rec.record("The other two have a new leader, in a new term.", 14, 160)
 	rec.typeInto(followers[1], "The write has survived. Write again.", "put shape circle")
-	waitText(t, followers[1], answers, `"circle"`, spreadTimeout)
+	followers[1].find(answers).wantText(`"circle"`)
 	rec.record("Two of three are a majority. The closed server lacks this write.", 8, 260)
 	followers[1].eval("document.activeElement.blur()", nil)
 	reopened := r.openTab()

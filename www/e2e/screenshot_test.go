@@ -53,7 +53,7 @@ func TestScreenshot(t *testing.T) {
 			await lab.build()
 			for (let seed = 1; seed < 50 && (await lab.failures()).length === 0; seed++) await lab.run("ReElection2A", seed)
 		})()`, nil))
-		waitText(t, tb, ".chain", "Start here", labBuildTimeout)
+		tb.find(".chain").within(labBuildTimeout).wantText("Start here")
 		waitTrue(t, tb, "the import's notice to pass", loadTimeout, `!document.body.innerText.includes("This is myraft")`)
 		tb.savePictures("failure", "lab")
 	})
@@ -73,11 +73,11 @@ func TestScreenshot(t *testing.T) {
 		}
 		teacher.front()
 		teacher.chooseActivity("Gap 1:")
-		teacher.clickText(".send", "Send everyone to gap 1")
+		teacher.find(".send").named("Send everyone to gap 1").click()
 		for _, student := range students[:2] {
-			student.clickText("lab-tests .run", "Check gap 1")
+			student.find("lab-tests .run").named("Check gap 1").click()
 		}
-		waitText(t, teacher, "class-board", "2 need help", labBuildTimeout)
+		teacher.find("class-board").within(labBuildTimeout).wantText("2 need help")
 		teacher.view(1200, 640, "light")
 		time.Sleep(5 * time.Second) // lets the board redraw
 		teacher.savePictures("class", "")

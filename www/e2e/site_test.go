@@ -96,8 +96,8 @@ func TestStaticSiteBelowAPath(t *testing.T) {
 	tabs[0].front()
 	waitTrue(t, tabs[0], "three servers on the ring", spreadTimeout,
 		`document.querySelectorAll("cluster-ring .server[aria-label*=term]").length === 3`)
-	tabs[0].click(`cluster-ring [aria-description*="this tab"] .disc`)
-	waitText(t, tabs[0], "tabraft-details", "tabs of this browser only", spreadTimeout)
+	tabs[0].find(`cluster-ring [aria-description*="this tab"] .disc`).click()
+	tabs[0].find("tabraft-details").wantText("tabs of this browser only")
 	leader.close()
 	c.waitLeader(gatherTimeout, 3, except(tabs, leader)...)
 
@@ -105,7 +105,7 @@ func TestStaticSiteBelowAPath(t *testing.T) {
 	for page, shows := range map[string][2]string{"docs/": {"main", "glossary"}, "learn/": {"stage-scene", "leader"},
 		"lab/": {"h1", "write your raft"}} {
 		tb := b.open(site + page)
-		waitText(t, tb, shows[0], shows[1], loadTimeout)
+		tb.find(shows[0]).wantText(shows[1])
 		for _, m := range tb.messages() {
 			if m.IsException() {
 				t.Errorf("%s: %s", page, m.Text)
@@ -119,17 +119,17 @@ func TestStaticSiteBelowAPath(t *testing.T) {
 func shareTodoList(t *testing.T, b *browser, site string) {
 	t.Helper()
 	first := b.open(site + "todo.html")
-	waitText(t, first, "[role=status]", "copies are here", loadTimeout)
+	first.find("[role=status]").wantText("copies are here")
 	var link string
 	first.eval("location.href", &link)
 	second := b.open(link)
-	waitText(t, second, "[role=status]", "copies are here", loadTimeout)
+	second.find("[role=status]").wantText("copies are here")
 	for i, tb := range []*tab{first, second} {
 		tb.leaveBy(fmt.Sprintf(`document.forms[0].text.value = "thing <%d>", document.forms[0].requestSubmit()`, i))
 	}
 	for _, tb := range []*tab{first, second} {
-		waitText(t, tb, "ul", "thing <0>", spreadTimeout)
-		waitText(t, tb, "ul", "thing <1>", spreadTimeout)
+		tb.find("ul").wantText("thing <0>")
+		tb.find("ul").wantText("thing <1>")
 	}
 	second.eval("document.querySelector('input[type=checkbox]').click()", nil)
 	waitFor(t, "the other tab to tick it off", spreadTimeout, func() error { return first.tryEval("document.querySelector(':checked').value", nil) })
@@ -138,9 +138,9 @@ func shareTodoList(t *testing.T, b *browser, site string) {
 
 	// A single page that is opened later still has the list, and can add to it.
 	back := b.open(site + "todo.html")
-	waitText(t, back, "ul", "thing <1>", gatherTimeout)
+	back.find("ul").wantText("thing <1>")
 	back.leaveBy(`document.forms[0].text.value = "alone", document.forms[0].requestSubmit()`)
-	waitText(t, back, "ul", "alone", spreadTimeout)
+	back.find("ul").wantText("alone")
 	back.close()
 }
 
@@ -220,9 +220,9 @@ func TestContinueWithoutTheSite(t *testing.T) {
 	gone.Store(true)
 	second.close()
 	first.front()
-	waitText(t, first, notice, "continue without them", offerTimeout)
-	first.click("tabraft-banner button")
-	first.click("tabraft-anew dialog button.danger")
+	first.find(notice).within(offerTimeout).wantText("continue without them")
+	first.find("tabraft-banner button").click()
+	first.find("tabraft-anew dialog button.danger").click()
 	c.waitLeader(identityTimeout, 1, first)
 	c.waitAcked(first)
 }

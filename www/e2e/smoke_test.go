@@ -41,8 +41,8 @@ func TestPlaceholderReloadsOnceItsPageIsBuilt(t *testing.T) {
 	var tb *tab
 	for _, page := range []string{"docs/", "lab/", "learn/"} {
 		tb = r.browser.open(r.server.url + page)
-		waitText(t, tb, "main h1", "This page is still being built", loadTimeout)
-		waitText(t, tb, "tabraft-header", "Manual", loadTimeout)
+		tb.find("main h1").wantText("This page is still being built")
+		tb.find("tabraft-header").wantText("Manual")
 	}
 	waitTrue(t, tb, "the placeholder to fetch its own version", loadTimeout,
 		`performance.getEntriesByType("resource").some(({ initiatorType }) => initiatorType === "fetch")`)
@@ -50,5 +50,5 @@ func TestPlaceholderReloadsOnceItsPageIsBuilt(t *testing.T) {
 	page := filepath.Join(dist, "learn", "index.html")
 	must.Succeed(t, os.WriteFile(page, []byte("<main><h1>The lessons</h1></main>"), 0o644))
 	must.Succeed(t, os.Remove(page+".gz"))
-	waitText(t, tb, "main h1", "The lessons", loadTimeout)
+	tb.find("main h1").wantText("The lessons")
 }

@@ -28,7 +28,7 @@ func TestLateTabGetsSnapshot(t *testing.T) {
 			t.Errorf("%v: a log of %d entries from %d on", tb, len(log), s.FirstIndex)
 		}
 		tb.front()
-		waitText(t, tb, "tabraft-log", "are in the snapshot. It goes up to", spreadTimeout)
+		tb.find("tabraft-log").wantText("are in the snapshot. It goes up to")
 	}
 	late := r.openWith(r.server.url, openOptions{inject: `addEventListener("tabraft", () => {
 		window.restored = [];
@@ -70,5 +70,5 @@ func transfer(t *testing.T, r *room, tabs []*tab) {
 	// The console line has the same command.
 	others[0].front()
 	others[0].press("/transfer " + leader.state().Name + "\r")
-	waitText(t, others[0], answers, "leads", spreadTimeout)
+	others[0].find(answers).wantText("leads")
 }

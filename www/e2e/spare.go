@@ -14,9 +14,10 @@ import (
 // as much CPU time as opening two tabs. The next test's pages have a different port, and so a different origin, which
 // hides the earlier test's stored data from them.
 type spare struct {
-	profile string
-	ctx     context.Context
-	cancel  context.CancelFunc
+	profile      string
+	realTimeouts bool
+	ctx          context.Context
+	cancel       context.CancelFunc
 }
 
 var spares struct {
@@ -28,7 +29,9 @@ var spares struct {
 func (b *browser) takeSpare() bool {
 	spares.Lock()
 	defer spares.Unlock()
-	i := slices.IndexFunc(spares.all, func(s spare) bool { return s.ctx.Err() == nil })
+	i := slices.IndexFunc(spares.all, func(s spare) bool {
+		return s.ctx.Err() == nil && s.realTimeouts == b.options.realTimeouts
+	})
 	if i < 0 {
 		return false
 	}
@@ -65,7 +68,7 @@ func (b *browser) leave() bool {
 	}
 	spares.Lock()
 	defer spares.Unlock()
-	spares.all = append(spares.all, spare{b.profile, b.ctx, b.cancel})
+	spares.all = append(spares.all, spare{b.profile, b.options.realTimeouts, b.ctx, b.cancel})
 	return true
 }
 

@@ -94,5 +94,5 @@ func TestNewFileThatDoesNotOpenIsNotBlamedOnAnotherTab(t *testing.T) {
 	tb := startBrowser(t, browserOptions{}).openWith(startServer(t).url, openOptions{server: `
 		FileSystemFileHandle.prototype.createSyncAccessHandle =
 			() => Promise.reject(new DOMException("no", "InvalidStateError"))`})
-	waitText(t, tb, notice, "the browser refuses to open a new file", gatherTimeout)
+	tb.find(notice).wantText("the browser refuses to open a new file")
 }

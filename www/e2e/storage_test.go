@@ -160,7 +160,7 @@ func TestServerRecoversWhenItsPageReturns(t *testing.T) {
 	}
 
 	failWhileHidden(func() { tb.clearSiteData("all") })
-	waitText(t, tb, notice, "its data was deleted from this browser", identityTimeout)
+	tb.find(notice).wantText("its data was deleted from this browser")
 }
 
 // clearSiteData deletes some types of the data of the tab's origin.
@@ -179,7 +179,7 @@ func (r *room) failInFlight(tb *tab, f failure) {
 	tb.eval(inFlight, nil)
 	waitInFlight(t, tb)
 	f.fail(tb)
-	waitText(t, tb, notice, f.words, identityTimeout)
+	tb.find(notice).wantText(f.words)
 	s := tb.state()
 	if s.Role != "stopped" || s.Problem != "storage" || s.Storage.Cause != f.cause {
 		t.Errorf("it is %s, problem %q, cause %q: %s", s.Role, s.Problem, s.Storage.Cause, s.Reason)
@@ -221,7 +221,7 @@ func TestStorageIsBusy(t *testing.T) {
 	tabs[1].eval(`tabraft.restart().catch(() => {}), true`, nil)
 	late := r.browser.open(link)
 	late.front() // a hidden page does not paint
-	waitText(t, late, notice, "retries automatically", identityTimeout)
+	late.find(notice).wantText("retries automatically")
 	if s := late.state(); s.Role != "stopped" || s.Problem != "storage" || s.Storage.Cause != "busy" {
 		t.Errorf("it is %s, problem %q, cause %q: %s", s.Role, s.Problem, s.Storage.Cause, s.Reason)
 	}

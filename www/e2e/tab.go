@@ -362,10 +362,14 @@ func (tb *tab) press(keys string) {
 	}
 }
 
-// click clicks in the middle of the first element that matches a selector, once the element has stopped moving.
-func (tb *tab) click(selector string) {
+func (tb *tab) pressWithControl(key string) {
 	tb.browser.t.Helper()
-	clickOn(tb.browser.t, tb, firstMatch(selector), tb.clickAt)
+	for _, event := range kb.Encode([]rune(key)[0]) {
+		if event.Type != kb.KeyChar {
+			event.Modifiers = int64(kb.ModifierCtrl)
+			mustCall(tb, input.DispatchKeyEvent, *event)
+		}
+	}
 }
 
 func (tb *tab) clickAt(at point) {
@@ -388,4 +392,14 @@ func (tb *tab) messages() []chromedp.ConsoleMessage {
 	tb.mu.Lock()
 	defer tb.mu.Unlock()
 	return slices.Clone(tb.console)
+}
+
+// secondClickAt is the second click of a double click, whose first click has gone to another element.
+func (tb *tab) secondClickAt(at point) {
+	tb.browser.t.Helper()
+	for _, kind := range []input.DispatchMouseEventType{input.DispatchMouseEventTypeMousePressed,
+		input.DispatchMouseEventTypeMouseReleased} {
+		mustCall(tb, input.DispatchMouseEvent, input.DispatchMouseEventParams{Type: kind, X: at.X, Y: at.Y,
+			Button: "left", ClickCount: 2})
+	}
 }

@@ -8,9 +8,7 @@ import (
 )
 
 // onIndexedDB makes a Chromium call itself Safari, so that it keeps logs in IndexedDB, where tabs can take them over.
-var onIndexedDB = browserOptions{flags: map[string]any{
-	"user-agent": "Mozilla/5.0 (Macintosh) AppleWebKit/605.1.15 (KHTML, like Gecko) Version/18.0 Safari/605.1.15",
-}}
+var onIndexedDB = browserOptions{userAgent: webkitAgent}
 
 // readBehindFence is a JavaScript function that adds the record with which a tab takes a server over, but sends no
 // message, as if that had yet to arrive. It then reads a key, and reports whether the fenced server has answered. The

@@ -15,12 +15,9 @@ import (
 // A visitorTab is a tab in which a test can take the tour.
 type visitorTab[T any] interface {
 	tabLike
-	front()
 	startClose()
-	click(selector string)
-	press(keys string)
 	// clickToOpen clicks an element, and returns the tab that it opens.
-	clickToOpen(selector string) T
+	clickToOpen(target locator) T
 }
 
 const (
@@ -53,8 +50,8 @@ func TestWebKitTour(t *testing.T) {
 	c.openTab = func() *webkitTab {
 		first.navigate(s.url)
 		// Below this note, the ring has no room for the top server's third command.
-		waitText(t, first, "safari-note", "Dismiss", loadTimeout)
-		first.click("safari-note button")
+		first.find("safari-note").wantText("Dismiss")
+		first.find("safari-note button").click()
 		return first
 	}
 	takeTour(t, &c)
@@ -65,8 +62,8 @@ func TestTourTellsACrashFromAClosedTab(t *testing.T) {
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	first := r.openTab()
-	waitText(t, first, "body.up tabraft-welcome", "Open another tab", gatherTimeout)
-	second := first.clickToOpen("tabraft-welcome button.primary")
+	first.find("body.up tabraft-welcome").wantText("Open another tab")
+	second := first.clickToOpen(first.find("tabraft-welcome button.primary"))
 	r.waitCluster(2, first, second)
 	name := second.state().Name
 	wantReopen := func(isOffered bool) {
@@ -78,16 +75,16 @@ func TestTourTellsACrashFromAClosedTab(t *testing.T) {
 
 	second.eval("tabraft.crash()", nil)
 	first.front()
-	waitText(t, first, tourStep, name+" has crashed. Press Restart in its tab.", leadTimeout)
-	first.click(`tabraft-ring .server[data-role="down"] .disc`)
-	waitText(t, first, "tabraft-details", "It has crashed. Press Restart", spreadTimeout)
+	first.find(tourStep).wantText(name + " has crashed. Press Restart in its tab.")
+	first.find(`tabraft-ring .server[data-role="down"] .disc`).click()
+	first.find("tabraft-details").wantText("It has crashed. Press Restart")
 	wantReopen(false)
 
 	second.startClose()
-	waitText(t, first, tourStep, "Bring "+name+" back", leadTimeout)
+	first.find(tourStep).wantText("Bring " + name + " back")
 	wantReopen(true)
 	for _, part := range []string{tourStep, "tabraft-details"} {
-		if text := waitText(t, first, part, name, spreadTimeout); contains(text, "crash") {
+		if text := first.find(part).wantText(name); contains(text, "crash") {
 			t.Errorf("%s speaks of a crash after the tab was closed: %s", part, text)
 		}
 	}
@@ -101,8 +98,8 @@ func TestDetailsDropWhatIsNoLongerTrue(t *testing.T) {
 	tabs[0].front()
 	tabs[0].eval("tabraft.isolate(true)", nil)
 	waitState(t, "no leader", leadTimeout, func(s State) bool { return s.Leader == "" }, tabs...)
-	tabs[0].click(fmt.Sprintf(`tabraft-ring .server[aria-label*=%q] .disc`, tabs[1].state().Name))
-	tabs[0].clickText("tabraft-details button", "Make leader")
+	tabs[0].find(fmt.Sprintf(`tabraft-ring .server[aria-label*=%q] .disc`, tabs[1].state().Name)).click()
+	tabs[0].find("tabraft-details").button("Make leader").click()
 	const answer = `document.querySelector("tabraft-details [role=alert]").textContent`
 	waitTrue(t, tabs[0], "a refusal", leadTimeout, answer+` !== ""`)
 	tabs[0].eval("tabraft.isolate(false)", nil)
@@ -116,16 +113,16 @@ func TestOnlyServerOffersOnlyWhatHasAnEffect(t *testing.T) {
 	tb := startRoom(t, browserOptions{}).openTabs(1)[0]
 	tb.front()
 	tb.press("/cut " + tb.state().Name + kb.Enter)
-	waitText(t, tb, answers, "has no others to be cut off from", spreadTimeout)
+	tb.find(answers).wantText("has no others to be cut off from")
 
-	tb.clickText("tabraft-room summary", "More")
-	tb.clickText("tabraft-room button", "Teaching tools")
+	tb.find("tabraft-room").button("More").click()
+	tb.find("tabraft-room").button("Teaching tools").click()
 	waitTrue(t, tb, "no offer of a partition, or of the leader's timeout", spreadTimeout,
 		`document.querySelectorAll("tabraft-teaching li :disabled").length === 2`)
-	tb.click(`tabraft-teaching [aria-label="Close"]`)
+	tb.find(`tabraft-teaching [aria-label="Close"]`).click()
 
-	tb.click("tabraft-ring .server .disc")
-	tb.clickText("tabraft-details button", "Snapshot")
+	tb.find("tabraft-ring .server .disc").click()
+	tb.find("tabraft-details").button("Snapshot").click()
 	waitTrue(t, tb, "no offer of a second snapshot of the same entries", spreadTimeout,
 		`document.querySelector("tabraft-details button:disabled")?.textContent === "Snapshot"`)
 }
@@ -142,18 +139,17 @@ func TestCutOffLeaderShowsWhatIsPendingUntilItStops(t *testing.T) {
 	leader.front()
 	leader.eval(`tabraft.partition([[tabraft.state().id]])`, nil)
 	leader.press("/put x 1" + kb.Enter) // begins with an internal entry, for the session
-	waitText(t, leader, "tabraft-log .summary", "pending", spreadTimeout)
-	waitText(t, leader, "tabraft-log tr[data-folded]", "applied", spreadTimeout)
-	waitText(t, leader, notice, "Slow motion", spreadTimeout)
+	leader.find("tabraft-log .summary").wantText("pending")
+	leader.find("tabraft-log tr[data-folded]").wantText("applied")
+	leader.find(notice).wantText("Slow motion")
 
-	leader.clickText("tabraft-room summary", "More")
-	waitText(t, leader, tourStep, "Step", spreadTimeout)
-	waitTrue(t, leader, "no offer to start the running tour", spreadTimeout,
-		firstWithText("tabraft-room button", "Start the tour")+" === undefined")
-	leader.clickText("tabraft-room button", "Teaching tools")
+	leader.find("tabraft-room").button("More").click()
+	leader.find(tourStep).wantText("Step")
+	leader.find("tabraft-room").button("Start the tour").wantCount(0)
+	leader.find("tabraft-room").button("Teaching tools").click()
 	waitTrue(t, leader, "the tour to end", spreadTimeout, `document.querySelector("tabraft-tour").hidden`)
 	leader.eval("tabraft.crash()", nil)
-	waitText(t, leader, "tabraft-teaching", "does not know the room's settings", spreadTimeout)
+	leader.find("tabraft-teaching").wantText("does not know the room's settings")
 	waitTrue(t, leader, "no settings in the banner", spreadTimeout,
 		`document.querySelector("tabraft-banner .taught").textContent === ""`)
 }
@@ -161,12 +157,12 @@ func TestCutOffLeaderShowsWhatIsPendingUntilItStops(t *testing.T) {
 // takeTour follows the first page's tour with mouse and keyboard, and checks what is drawn after each step.
 func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 	first := c.openTab()
-	waitText(t, first, "body.up tabraft-welcome", "Open another tab", gatherTimeout)
-	second := first.clickToOpen("tabraft-welcome button.primary")
+	first.find("body.up tabraft-welcome").wantText("Open another tab")
+	second := first.clickToOpen(first.find("tabraft-welcome button.primary"))
 	c.waitCluster(2, first, second)
 	second.front()
-	waitText(t, second, tourStep, "Open one more tab", spreadTimeout)
-	tabs := []T{first, second, second.clickToOpen(tourButton)}
+	second.find(tourStep).wantText("Open one more tab")
+	tabs := []T{first, second, second.clickToOpen(second.find(tourButton))}
 	c.waitCluster(3, tabs...)
 	// Slow motion lengthens the election timeout, so that a busy machine causes no elections of its own.
 	slowDown(t, 8, tabs)
@@ -181,7 +177,7 @@ func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 	}
 
 	tb.front()
-	waitText(t, tb, tourStep, "Write something", spreadTimeout)
+	tb.find(tourStep).wantText("Write something")
 	waitDrawn(t, tb, everywhere(""))
 	lookAtTour(t, tb, "1 open")
 	tb.eval(`document.querySelector("`+tourButton+`").focus()`, nil)
@@ -196,7 +192,7 @@ func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 		leader = c.waitCluster(3, tabs...)
 		tb = except(tabs, leader)[0]
 		tb.front()
-		if text, err := tb.text(tourStep); !contains(text, "Close the tab of "+leader.state().Name) {
+		if text, err := tb.find(tourStep).tryText(); !contains(text, "Close the tab of "+leader.state().Name) {
 			return fmt.Errorf("it says %q (%v)", text, err)
 		}
 		return nil
@@ -208,7 +204,7 @@ func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 	successor, _ := c.waitLeader(leadTimeout, 3, survivors...)
 	for _, survivor := range survivors {
 		survivor.front()
-		waitText(t, survivor, tourStep, "Replay, then write", spreadTimeout)
+		survivor.find(tourStep).wantText("Replay, then write")
 	}
 	// Another election would replace the replay, so the timeout is now longer than any wait of this test.
 	slowDown(t, 100, survivors)
@@ -223,11 +219,11 @@ func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 	tb.press("/put shape circle" + kb.Enter)
 	both := green + ", " + circle
 	waitDrawn(t, tb, map[string]string{closed: green + ", ✕ shape = circle", here: both, other: both})
-	waitText(t, tb, tourStep, "Bring "+closed+" back", spreadTimeout)
+	tb.find(tourStep).wantText("Bring " + closed + " back")
 	lookAtTour(t, tb, "5 write again")
-	tb.click(`tabraft-ring .server[data-role="down"] .disc`)
-	waitText(t, tb, "tabraft-details button.primary", "Open another tab", spreadTimeout)
-	reopened := tb.clickToOpen("tabraft-details button.primary")
+	tb.find(`tabraft-ring .server[data-role="down"] .disc`).click()
+	tb.find("tabraft-details button.primary").wantText("Open another tab")
+	reopened := tb.clickToOpen(tb.find("tabraft-details button.primary"))
 	tabs = append(survivors, reopened)
 	c.waitCluster(3, tabs...)
 	reopened.front()
@@ -237,9 +233,9 @@ func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 			"Cut off " + state.members.find(({ id }) => id === state.leader)?.name))(tabraft.state())`)
 	lookAtTour(t, reopened, "6 reopen")
 
-	reopened.click(tourButton)
-	waitText(t, reopened, tourStep, "cannot reach a majority", leadTimeout)
-	waitText(t, reopened, tourStep, " elected ", leadTimeout)
+	reopened.find(tourButton).click()
+	reopened.find(tourStep).wantText("cannot reach a majority")
+	reopened.find(tourStep).wantText(" elected ")
 	wantOneButton(t, reopened, "Heal the partition")
 	lookAtTour(t, reopened, "7 cut off")
 	leader = tabs[slices.IndexFunc(tabs, func(tb T) (isCutOff bool) {
@@ -251,10 +247,10 @@ func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 	all := map[string]string{closed: both, here: both, other: both}
 	all[leader.state().Name] += ", … size = big"
 	waitDrawn(t, leader, all)
-	waitText(t, leader, tourStep, "Only a majority goes on", spreadTimeout)
-	leader.click(tourButton)
-	waitText(t, leader, tourStep, "That is Raft", leadTimeout)
-	leader.click(`tabraft-tour [aria-label="End the tour"]`)
+	leader.find(tourStep).wantText("Only a majority goes on")
+	leader.find(tourButton).click()
+	leader.find(tourStep).wantText("That is Raft")
+	leader.find(`tabraft-tour [aria-label="End the tour"]`).click()
 	waitTrue(t, leader, "the tour to end", spreadTimeout, `document.querySelector("tabraft-tour").hidden`)
 }
 
@@ -270,12 +266,12 @@ func slowDown[T anyTab](t *testing.T, factor int, tabs []T) {
 // watchReplay opens the replay of the last election, steps through it, and returns to the room.
 func watchReplay[T visitorTab[T]](t *testing.T, tb T, closed, winner, voter string) {
 	t.Helper()
-	waitText(t, tb, tourStep, "elected "+winner+" in place of "+closed, spreadTimeout)
+	tb.find(tourStep).wantText("elected " + winner + " in place of " + closed)
 	waitTrue(t, tb, "no note that repeats the card", spreadTimeout,
 		`!document.querySelector("tabraft-election").checkVisibility()`)
-	waitText(t, tb, tourButton, "Replay the election", spreadTimeout)
-	tb.click(tourButton)
-	text := waitText(t, tb, "dialog.replay", "Messages between other servers are missing", spreadTimeout)
+	tb.find(tourButton).wantText("Replay the election")
+	tb.find(tourButton).click()
+	text := tb.find("dialog.replay").wantText("Messages between other servers are missing")
 	for _, sentence := range []string{
 		closed + " sends ", "The connection to " + closed + " closes", "As a shortcut",
 		voter + " would vote for " + winner, voter + " grants its vote to " + winner,
@@ -289,14 +285,14 @@ func watchReplay[T visitorTab[T]](t *testing.T, tb T, closed, winner, voter stri
 	tb.eval(`[...document.querySelectorAll("dialog.replay li")].find((step) => step.textContent.includes("grants"))
 		.firstElementChild.id = "vote"`, nil)
 	tb.eval(`document.querySelector("#vote").scrollIntoView()`, nil)
-	tb.click("#vote")
+	tb.find("#vote").click()
 	waitTrue(t, tb, "the vote on the ring", spreadTimeout,
 		`document.querySelector("dialog.replay .message[data-reply] text")?.textContent === "✓"`)
-	waitText(t, tb, "dialog.replay #vote[aria-current]", "Vote", spreadTimeout)
+	tb.find("dialog.replay #vote[aria-current]").wantText("Vote")
 	lookAtTour(t, tb, "4 replay in "+tb.state().Role)
 	tb.press(kb.Escape)
 	waitTrue(t, tb, "the room", spreadTimeout, `document.querySelector("dialog.replay") === null`)
-	waitText(t, tb, tourButton, "put shape circle", spreadTimeout)
+	tb.find(tourButton).wantText("put shape circle")
 }
 
 func wantOneButton(t *testing.T, tb anyTab, label string) {
@@ -344,20 +340,20 @@ func lookAtTour(t *testing.T, visitor anyTab, step string) {
 	wantReadable(t, tb, "tour "+step)
 }
 
-func (tb *tab) clickToOpen(selector string) *tab {
+func (tb *tab) clickToOpen(target locator) *tab {
 	b := tb.browser
 	b.t.Helper()
-	return b.adopt(newTab(b.t, b.pages, func() { tb.click(selector) }))
+	return b.adopt(newTab(b.t, b.pages, func() { target.click() }))
 }
 
-func (tb *firefoxTab) clickToOpen(selector string) *firefoxTab {
+func (tb *firefoxTab) clickToOpen(target locator) *firefoxTab {
 	f := tb.browser
 	f.t.Helper()
-	return f.adopt(newTab(f.t, f.contexts, func() { tb.click(selector) }))
+	return f.adopt(newTab(f.t, f.contexts, func() { target.click() }))
 }
 
-func (tb *webkitTab) clickToOpen(selector string) *webkitTab {
+func (tb *webkitTab) clickToOpen(target locator) *webkitTab {
 	tb.t.Helper()
-	tb.click(selector)
+	target.click()
 	return tb.browser.adoptNew()
 }

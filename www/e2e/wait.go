@@ -48,21 +48,6 @@ const (
 	showMap = `[aria-controls="panel-tabraft-map"]`
 )
 
-// waitText waits until a part of a tab's page shows a text, and returns the whole text of the part.
-// Case does not matter.
-func waitText(t testing.TB, tb anyTab, part, words string, limit time.Duration) string {
-	t.Helper()
-	var text string
-	waitFor(t, fmt.Sprintf("%v to show %q in %s", tb, words, part), limit, func() (err error) {
-		text, err = tb.text(part)
-		if err == nil && !contains(text, words) {
-			err = fmt.Errorf("it shows:\n%s", text)
-		}
-		return err
-	})
-	return text
-}
-
 // waitState waits until the state of every tab satisfies a condition.
 func waitState[T anyTab](
 	t testing.TB, what string, limit time.Duration, wanted func(s State) bool, tabs ...T,

@@ -122,8 +122,8 @@ func TestWalkThroughTheLab(t *testing.T) {
 	labWalk.run(t, tb, 1)
 
 	tb.fileMenu("the course's empty skeleton")
-	waitText(t, tb, ".notice-line", "were kept", loadTimeout)
-	tb.labPress(".notice-line", "Remove them")
+	tb.find(".notice-line").wantText("were kept")
+	tb.find(".notice-line").button("Remove them").within(labBuildTimeout).click()
 	tb.waitFiles("raft.go util.go persister.go")
 	tb.eval(`delete sessionStorage.written`, nil)
 	labWalk.run(t, tb, 2)
@@ -132,7 +132,7 @@ func TestWalkThroughTheLab(t *testing.T) {
 	tb.leaveBy(`delete sessionStorage.written, location.assign(sessionStorage.link)`)
 	tb.waitGaps("1 When to vote")
 	labWalk.run(t, tb, 1)
-	tb.labPress(".from-link:not([hidden])", "Dismiss")
+	tb.find(".from-link:not([hidden])").button("Dismiss").within(labBuildTimeout).click()
 	waitTrue(t, tb, "the notice to go", spreadTimeout, `document.querySelector(".from-link").hidden`)
 	tb.waitVersion("before a link was opened")
 
@@ -140,7 +140,7 @@ func TestWalkThroughTheLab(t *testing.T) {
 	tb.writeFiles("", map[string]string{"later.go": "package raft\n"})
 	tb.leaveBy(`location.assign(sessionStorage.link)`)
 	waitTrue(t, tb, "the link's code", loadTimeout, `window.lab?.save().includes("later.go") === false`)
-	tb.labPress(".from-link:not([hidden])", "Restore it")
+	tb.find(".from-link:not([hidden])").button("Restore it").within(labBuildTimeout).click()
 	waitTrue(t, tb, "the later work", loadTimeout,
 		`lab.save().includes("later.go") && document.querySelector(".from-link").hidden`)
 }

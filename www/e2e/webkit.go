@@ -54,7 +54,7 @@ type webkitTab struct {
 	handle  string
 }
 
-var _ interactiveTab = (*webkitTab)(nil)
+var _ anyTab = (*webkitTab)(nil)
 
 // webkitPath returns the MiniBrowser to start. Without a MiniBrowser it skips the test.
 func webkitPath(t testing.TB) string {
@@ -240,48 +240,25 @@ func (tb *webkitTab) evalWithin(limit time.Duration, expression string, out any)
 	return json.Unmarshal([]byte(*answer.Value), out)
 }
 
-// click clicks in the middle of the first element that matches a selector.
-func (tb *webkitTab) click(selector string) {
+func (tb *webkitTab) clickAt(at point) {
 	tb.t.Helper()
-	tb.clickFound(firstMatch(selector))
+	tb.perform(clickActions(at))
 }
 
-// clickFound clicks in the middle of the element that a JavaScript expression returns.
-func (tb *webkitTab) clickFound(find string) {
-	tb.t.Helper()
-	clickOn(tb.t, tb, find, func(at point) {
-		mouse := object{"type": "pointer", "id": "mouse", "actions": []object{
-			{"type": "pointerMove", "x": int(at.X), "y": int(at.Y)},
-			{"type": "pointerDown", "button": 0}, {"type": "pointerUp", "button": 0},
-		}}
-		tb.mustDo(http.MethodPost, "/actions", object{"actions": []object{mouse}}, nil)
-	})
-}
-
-// press types keys into the element that has the focus.
 func (tb *webkitTab) press(keys string) {
 	tb.t.Helper()
-	var strokes []object
-	for _, key := range strings.Split(webDriverKeys.Replace(keys), "") {
-		strokes = append(strokes, object{"type": "keyDown", "value": key}, object{"type": "keyUp", "value": key})
-	}
-	tb.strike(strokes)
+	tb.perform(keyActions(keys))
 }
 
-// pressWithControl presses a key while Control is down.
 func (tb *webkitTab) pressWithControl(key string) {
 	tb.t.Helper()
-	const control = "\uE009"
-	tb.strike([]object{
-		{"type": "keyDown", "value": control}, {"type": "keyDown", "value": key},
-		{"type": "keyUp", "value": key}, {"type": "keyUp", "value": control},
-	})
+	tb.perform(controlActions(key))
 }
 
-func (tb *webkitTab) strike(strokes []object) {
+// perform sends the actions of an input device.
+func (tb *webkitTab) perform(device object) {
 	tb.t.Helper()
-	tb.mustDo(http.MethodPost, "/actions", object{"actions": []object{{"type": "key", "id": "keys",
-		"actions": strokes}}}, nil)
+	tb.mustDo(http.MethodPost, "/actions", object{"actions": []object{device}}, nil)
 }
 
 // saveArtifacts saves the browser's output, which includes the consoles of its pages, and the state of every tab. It

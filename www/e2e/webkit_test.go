@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -43,7 +42,7 @@ func TestWebKit(t *testing.T) {
 	tabs := []*webkitTab{tb, w.open(s.url), w.open(s.url)}
 	leader := c.waitCluster(3, tabs...)
 	c.put(except(tabs, leader)[0], "colour", "green")
-	waitText(t, tb, notice, "This browser has no WebRTC, so only its own tabs can take part", spreadTimeout)
+	tb.find(notice).wantText("This browser has no WebRTC, so only its own tabs can take part")
 	leader.close()
 	left := except(tabs, leader)
 	_, took := c.waitLeader(gatherTimeout, 3, left...)
@@ -57,8 +56,7 @@ func TestWebKit(t *testing.T) {
 func (tb *webkitTab) chooseInHeader(menu, item string) {
 	tb.t.Helper()
 	for _, text := range []string{menu, item} {
-		tb.clickFound(fmt.Sprintf(`[...document.querySelectorAll("tabraft-header :is(button, summary)")]
-			.find(({ textContent }) => textContent.startsWith(%q))`, text))
+		tb.find("tabraft-header").button(text).click()
 	}
 }
 
@@ -77,13 +75,13 @@ func copyLinkAndPaste(t *testing.T, tb *webkitTab) {
 func reachRoom(t *testing.T, tb *webkitTab) {
 	const link = ".notice-line:not([hidden], [data-passing]) a"
 	tb.chooseInHeader("More", "Run it in tabs")
-	waitText(t, tb, link, "Open the room's tab", loadTimeout)
+	tb.find(link).wantText("Open the room's tab")
 	var notice string
 	tb.eval(`document.querySelector(".notice-line").textContent`, &notice)
 	if strings.Contains(notice, "runs in") {
 		t.Errorf("the page claims a tab: %s", notice)
 	}
-	tb.click(link)
+	tb.find(link).click()
 	room := tb.browser.adoptNew()
 	waitTrue(t, room, "the room", loadTimeout, `window.room?.state()?.link !== undefined`)
 	room.close()

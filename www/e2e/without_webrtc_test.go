@@ -20,14 +20,14 @@ func TestWithoutWebRTC(t *testing.T) {
 	leader := r.waitCluster(2, tabs...)
 	r.put(leader, "colour", "green")
 	leader.front()
-	waitText(t, leader, notice, "For others to join, allow WebRTC", spreadTimeout)
+	leader.find(notice).wantText("For others to join, allow WebRTC")
 	var mood string
 	leader.eval(`document.querySelector("tabraft-banner").dataset.mood`, &mood)
 	if mood != "note" {
 		t.Errorf("the page's mood is %s", mood)
 	}
 	guest := startBrowser(t, browserOptions{}).openWith(leader.state().Room.Link, openOptions{inject: withoutWebRTC})
-	waitText(t, guest, notice, "open the link in another browser", spreadTimeout)
+	guest.find(notice).wantText("open the link in another browser")
 	for _, tb := range append(tabs, guest) {
 		for _, m := range tb.messages() {
 			if m.IsException() || m.Type == "error" {

@@ -29,7 +29,7 @@ func TestClickAimsAgainIfThePageChanges(t *testing.T) {
 			document.body.replaceChildren(newButton("wanted"));
 		}`, nil)
 		aims := 0
-		clickOn(t, tb, firstMatch("#wanted"), func(at point) {
+		tb.button("wanted").clickWith(func(at point) {
 			if aims++; aims == 1 {
 				tb.eval(change, nil)
 			}
@@ -40,6 +40,40 @@ func TestClickAimsAgainIfThePageChanges(t *testing.T) {
 		if clicked != "wanted" || aims != 2 {
 			t.Errorf("if %s, %d aims have clicked %q", name, aims, clicked)
 		}
+	}
+}
+
+// Each case begins with an obstacle to the click, which the page then removes.
+func TestClickWaitsForOneUsableElement(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	address := startServer(t).url + "healthz"
+	for _, tb := range []anyTab{startBrowser(t, browserOptions{}).open(address), startFirefox(t).open(address)} {
+		tb.find("body").wantText("ok")
+		for problem, obstacle := range map[string]string{
+			"no such element":  `button.hidden = true`,
+			"disabled":         `button.disabled = true`,
+			"2 elements match": `document.body.append(button.cloneNode(true))`,
+			"covered by":       `document.body.appendChild(document.createElement("div")).style = "position: fixed; inset: 0"`,
+		} {
+			tb.eval(`(() => {
+				window.reset = () => {
+					window.button = Object.assign(document.createElement("button"), { textContent: "Hand in" });
+					button.onclick = () => (button.textContent = "Done");
+					document.body.replaceChildren(button);
+				};
+				reset();
+				`+obstacle+`})()`, nil)
+			if _, err := tb.button("Hand").look("click"); err == nil || !contains(err.Error(), problem) {
+				t.Errorf("%v: got %v, want %q", tb, err, problem)
+			}
+			tb.eval("setTimeout(reset, 200)", nil)
+			tb.button("Hand").click()
+			tb.find("button").wantText("Done")
+		}
+		tb.eval(`document.body.innerHTML = '<label>Name <input value="old"></label>'`, nil)
+		tb.field("Name").fill("Zoë")
+		waitTrue(t, tb, "the typed text", spreadTimeout, `document.querySelector("input").value === "Zoë"`)
 	}
 }
 

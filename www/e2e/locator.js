@@ -1,0 +1,90 @@
+// Finds an element for locator.go, as a person would: by what is visible.
+//
+// Each of the steps narrows the search: `css` selects within the elements so far, `name` keeps those whose text or
+// label begins with it, and `index` keeps one, counted from the end if it is negative. The result has a `problem`
+// unless exactly one element is left and the purpose is met.
+/* exported locate */
+async function locate(steps, purpose) {
+  const isVisible = (element) =>
+    getComputedStyle(element).display === "contents"
+      ? isVisible(element.parentElement)
+      : element.checkVisibility({ visibilityProperty: true });
+  const namesOf = (element) =>
+    [element.textContent, element.ariaLabel, ...[...(element.labels ?? [])].map((label) => label.textContent)]
+      .filter(Boolean)
+      .map((name) => name.trim());
+  const describe = (element) => element?.outerHTML.slice(0, 200) ?? "nothing";
+
+  function narrow(elements, { css, name, index }) {
+    if (css) return [...new Set(elements.flatMap((parent) => [...parent.querySelectorAll(css)]))].filter(isVisible);
+    if (!name) return [elements.at(index)].filter(Boolean);
+    const exact = elements.filter((element) => namesOf(element).includes(name));
+    return exact.length > 0 ? exact : elements.filter((element) => namesOf(element).some((n) => n.startsWith(name)));
+  }
+
+  function findAll() {
+    const all = steps.reduce(narrow, [document]);
+    const modal = document.querySelector("dialog:modal");
+    return purpose === "click" && modal ? all.filter((element) => modal.contains(element)) : all;
+  }
+
+  /** Returns a point at which a click reaches the element, also if something covers its middle. */
+  function freePoint(element) {
+    for (const [right, down] of [
+      [0.5, 0.5],
+      [0.25, 0.25],
+      [0.75, 0.75],
+      [0.25, 0.75],
+      [0.75, 0.25],
+    ]) {
+      for (const box of element.getClientRects()) {
+        const at = { x: Math.round(box.x + box.width * right), y: Math.round(box.y + box.height * down) };
+        if (isPartOf(element, document.elementFromPoint(at.x, at.y))) return at;
+      }
+    }
+    return null;
+  }
+
+  function isPartOf(element, other) {
+    return element.contains(other) || other?.closest("label")?.control === element;
+  }
+
+  /** Keeps the page from getting any event of a click whose button goes down on something else. */
+  function guardAgainstMiss() {
+    const guard = (window.clickGuard = Object.assign(new AbortController(), { hasMissed: false }));
+    const check = (event) => {
+      if (event.type === "pointerdown") guard.hasMissed = !findAll().some((found) => isPartOf(found, event.target));
+      if (!guard.hasMissed) return;
+      event.preventDefault();
+      event.stopImmediatePropagation();
+    };
+    for (const type of ["pointerdown", "mousedown", "pointerup", "mouseup", "click", "auxclick"])
+      addEventListener(type, check, { capture: true, signal: guard.signal });
+  }
+
+  async function aimAt(element) {
+    if (element.matches(':disabled, [aria-disabled="true"]')) return { problem: "it is disabled" };
+    if (document.hidden) return { problem: "the tab is hidden", isHidden: true };
+    for (const block of ["nearest", "center"])
+      if (!freePoint(element)) element.scrollIntoView({ block, inline: "nearest", behavior: "instant" });
+    const place = () => JSON.stringify(findAll()[0]?.getBoundingClientRect());
+    const before = place();
+    await new Promise((next) => setTimeout(next, 20));
+    if (place() !== before) return { problem: "it keeps moving" };
+    const [current] = findAll(); // the page may have redrawn it
+    const at = freePoint(current);
+    if (!at) {
+      const box = current.getBoundingClientRect();
+      const cover = document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2);
+      return { problem: `it is covered by ${describe(cover)}` };
+    }
+    guardAgainstMiss();
+    return { at };
+  }
+
+  const found = findAll();
+  if (purpose === "count") return { count: found.length };
+  if (found.length === 0) return { problem: "no such element is visible" };
+  if (found.length > 1) return { problem: `${found.length} elements match:\n${found.map(describe).join("\n")}` };
+  return purpose === "click" ? aimAt(found[0]) : { text: found[0].innerText ?? found[0].textContent };
+}
