@@ -80,16 +80,36 @@ func wantAccessible(t *testing.T, tb *tab, state string) {
 	tb.eval("e2eAccess.forgetFocus()", nil)
 	defer tb.view(windowWidth, windowHeight, "light")
 	for range maxTabStops {
-		var isInEditor bool
-		tb.eval(`!!document.activeElement.closest("code-editor .code")`, &isInEditor)
-		if isInEditor {
-			tb.press(kb.Escape) // otherwise Tab indents
-		}
-		tb.press(kb.Tab)
+		tb.pressTab()
 		if report("e2eAccess.focusInView()") {
 			return
 		}
 	}
+}
+
+// pressTab moves the focus to the next control.
+func (tb *tab) pressTab() {
+	tb.t.Helper()
+	var isInEditor bool
+	tb.eval(`!!document.activeElement.closest("code-editor .code")`, &isInEditor)
+	if isInEditor {
+		tb.press(kb.Escape) // otherwise Tab indents
+	}
+	tb.press(kb.Tab)
+}
+
+// tabTo presses Tab until an element has the focus.
+func (tb *tab) tabTo(target locator) {
+	tb.t.Helper()
+	const maxPresses = 200
+	target.wantVisible()
+	for range maxPresses {
+		if found, err := target.look("read"); err == nil && found.HasFocus {
+			return
+		}
+		tb.pressTab()
+	}
+	tb.t.Fatalf("the Tab key does not reach %v", target)
 }
 
 // wantStartAt waits until a heading has the focus, and is in view.
@@ -121,7 +141,7 @@ func TestPagesAreAccessible(t *testing.T) {
 
 func useRealTabs(t *testing.T, b *browser, site string) {
 	tb := b.openChecked(site)
-	waitTrue(t, tb, "the welcome", loadTimeout, `!!document.querySelector("body.up tabraft-welcome")`)
+	tb.find("body.up tabraft-welcome").wantVisible()
 	wantAccessible(t, tb, "the welcome")
 	c := newCluster[*tab](t)
 	c.waitCluster(3, tb, b.open(site), b.open(site))
@@ -129,7 +149,7 @@ func useRealTabs(t *testing.T, b *browser, site string) {
 	tb.find("tabraft-tour").wantText("put color green")
 	wantAccessible(t, tb, "the tour")
 	c.fill(tb, "key", 12)
-	tb.find("cluster-ring .server .disc").click()
+	tb.find("cluster-ring .server .disc").nth(0).click()
 	tb.find("tabraft-details").wantText("term")
 	wantAccessible(t, tb, "a server's details")
 }
@@ -139,7 +159,7 @@ func useLessons(t *testing.T, b *browser, site string) {
 	tb.find(".step").wantText("Skip the question")
 	wantStartAt(t, tb, "h1")
 	wantAccessible(t, tb, "a lesson's question")
-	tb.find(".choices button").click()
+	tb.find(".choices button").nth(0).click()
 	stopFirstLeader(t, tb)
 	wantSpoken(t, tb, "Next goal: ")
 	tb.eval("stage.pause()", nil)
@@ -152,14 +172,14 @@ func useLessons(t *testing.T, b *browser, site string) {
 	wantSpoken(t, tb, "Lesson 8 of ")
 	wantStartAt(t, tb, "h1")
 	tb.view(windowWidth, windowHeight, "light")
-	tb.find(".choices button").click()
+	tb.find(".choices button").nth(0).click()
 	tb.find(".tools .details").click()
 	tb.eval("stage.pause()", nil)
 	wantAccessible(t, tb, "a lesson's details")
 
 	// Shortcuts of one character work anywhere, until they are switched off.
 	const isLarge = `document.documentElement.hasAttribute("data-hall")`
-	tb.eval(`document.querySelector("h1").focus()`, nil)
+	tb.find("h1").click()
 	tb.press("h")
 	waitTrue(t, tb, "large text", spreadTimeout, isLarge)
 	tb.press("h?")
@@ -195,7 +215,7 @@ func TestPausedMessagesShrinkWithTheRing(t *testing.T) {
 	})
 	tb.navigate(startServer(t).url + "learn/#1")
 	tb.find(".step").wantText("Skip the question")
-	tb.find(".choices button").click()
+	tb.find(".choices button").nth(0).click()
 	const cross = `document.querySelector("cluster-ring .message .cross")`
 	var large float64
 	tb.eval(`(async () => {
@@ -227,11 +247,11 @@ func useClass(t *testing.T, b *browser, site string) {
 	student.find(".which").wantText("Lesson 2")
 	wantStartAt(t, student, "h1")
 
-	teacher.find("main").button("Start a 10-minute quiz").click()
+	teacher.startQuiz()
 	student.find(".clock").wantText("left")
 	wantStartAt(t, student, ".panel h2")
 	wantSpoken(t, student, "minutes are left")
-	student.find(".choices button").click()
+	student.find(".choices button").nth(0).click()
 	teacher.find("main").button("5 more minutes").click()
 	waitTrue(t, student, "more time", spreadTimeout, `/1[1-5]:/.test(document.querySelector(".clock").textContent)`)
 	wantAccessible(t, student, "a quiz")
@@ -255,7 +275,7 @@ func useLab(t *testing.T, b *browser, site string) {
 	tb.waitLab()
 	tb.press("true")
 	tb.pressCtrlEnter()
-	waitTrue(t, tb, "a wrong case", labBuildTimeout, `!!document.querySelector("[data-wrong-gap]")`)
+	tb.find("[data-wrong-gap]").within(labBuildTimeout).wantVisible()
 	wantSpoken(t, tb, "cases fail")
 	wantAccessible(t, tb, "a gap")
 	tb.eval(`lab.write("election.go", lab.files().find(({ name }) => name === "election.go").text.replace(
@@ -272,19 +292,19 @@ func useLab(t *testing.T, b *browser, site string) {
 	tb = b.openChecked(served + "lab/")
 	tb.waitBuilt("")
 	tb.eval(`void lab.run("ReElection2A", 2000001)`, nil)
-	waitTrue(t, tb, "the debugger's current line", labBuildTimeout, "!!"+editorRoot+`.querySelector(".current")`)
+	tb.inEditor(".current").within(labBuildTimeout).wantVisible()
 	wantAccessible(t, tb, "the debugger")
 
 	room := tb.runInTabs()
 	room.eval(accessible+"true", nil)
-	waitTrue(t, room, "the lab's room", labBuildTimeout, `!!document.querySelector("cluster-ring [data-role=leader]")`)
+	room.find("cluster-ring [data-role=leader]").within(labBuildTimeout).wantVisible()
 	wantAccessible(t, room, "the lab's room")
 }
 
 func useOtherPages(t *testing.T, b *browser, site string) {
 	for _, page := range []struct{ address, control string }{
 		{"lab/bugs/", ".trace [role=option]:last-child"},
-		{"lab/exam/", ".choices button"},
+		{"lab/exam/", ".choices button:first-of-type"},
 		{"embed/", "stage-controls .on"},
 		{"join/", "main form button"},
 		{"docs/labs/start/", "tabraft-header .my-progress"},

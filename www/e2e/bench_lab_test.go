@@ -56,8 +56,8 @@ func benchLab(t *testing.T) {
 	printFigure("an edit to the first result, during the first edits", median(results[:benchChanges]), "s")
 	printFigure("an edit to the first result, later", median(results[benchChanges:]), "s")
 	begun = time.Now()
-	tb.find("section.controls").button("All 28").within(labBuildTimeout).click()
-	tb.find("section.controls").wantText("28 of 28 tests passed")
+	tb.find("section.controls").button("All 28").click()
+	tb.find("section.controls").within(labBuildTimeout).wantText("28 of 28 tests passed")
 	printFigure("all 28 tests in the browser", time.Since(begun).Seconds(), "s")
 	if checksRaces(tb) { // an earlier commit does not
 		s.patch("", "", "")
@@ -77,7 +77,7 @@ func measureGap(t *testing.T, record func(figure, float64)) {
 	for i := range benchChanges {
 		begun, message := time.Now(), fmt.Sprint("edit ", i)
 		tb.replaceInFiles(`/grant := .*/`, fmt.Sprintf("grant := func() bool { panic(%q) }()", message))
-		tb.find(".controls").button("Check gap 1").within(labBuildTimeout).click()
+		tb.find(".controls").button("Check gap 1").click()
 		tb.find(".rows").within(labBuildTimeout).wantText(message)
 		times = append(times, time.Since(begun).Seconds())
 	}

@@ -27,10 +27,6 @@ func TestStudentsShareAComputer(t *testing.T) {
 	s := startServer(t)
 	teacher, link := startBrowser(t, browserOptions{}).openClass(s.url)
 	computer := startBrowser(t, browserOptions{})
-	enterName := func(page *tab, name string) {
-		page.find(".class-name input").named("").click()
-		page.press(name + kb.Enter)
-	}
 	leave := func(page *tab, name string) {
 		page.find("class-status > button").named(name).click()
 		page.find("class-status").button("Leave the class").click()
@@ -51,7 +47,7 @@ func TestStudentsShareAComputer(t *testing.T) {
 	teacher.chooseActivity("Gap 2:")
 	teacher.find(".primary").named("Send everyone to gap 2").click()
 	waitRows(t, teacher, "Ana Gap 2 1 of")
-	first.find("code-editor .code").named("").click()
+	first.find("code-editor .code").click()
 	first.press(kb.End + idea)
 	waitTrue(t, first, "the comment", spreadTimeout, hasIdea)
 
@@ -88,7 +84,7 @@ func TestStudentsShareAComputer(t *testing.T) {
 	teacher.chooseActivity("Gap 3:")
 	teacher.find(".primary").named("Send everyone to gap 3").click()
 	second = computer.open(s.url + "join/")
-	second.find("main input").named("").click()
+	second.find("main input").click()
 	waitTrue(t, second, "the page without the class's script", spreadTimeout,
 		`location.pathname === "/join/" && !document.querySelector("script[src*=student]")`)
 	second.press(teacher.find(".letters").wantText(" ") + kb.Enter)
@@ -103,7 +99,7 @@ func TestStudentsShareAComputer(t *testing.T) {
 	third.find(".path").wantText("Gap 3")
 	enterName(third, "Zed")
 	waitRows(t, teacher, "Ana Away", "Zed Gap 3 0 of")
-	teacher.find("class-board tbody tr").wantText("1 of")
+	teacher.find("class-board tbody tr").named("Ana").wantText("1 of")
 	for _, page := range []*tab{first, third} {
 		waitTrue(t, page, "the starter code", loadTimeout, "!"+hasIdea)
 	}
@@ -111,8 +107,8 @@ func TestStudentsShareAComputer(t *testing.T) {
 	third.find("class-status").wantText("Zed")
 	third.waitLab()
 	third.fileMenu("Earlier versions")
-	third.find("dialog.versions li").wantText("by Ana")
-	third.find("dialog.versions").button("Restore").click()
+	third.find("dialog.versions li").nth(0).wantText("by Ana")
+	third.find("dialog.versions li").nth(0).button("Restore").click()
 	waitTrue(t, third, "Ana's code", loadTimeout, hasIdea)
 }
 
@@ -177,14 +173,13 @@ func TestQuizThatIsHandedInWithoutTheTeacherOutlastsTheNextStudent(t *testing.T)
 	desk, computer := startBrowser(t, browserOptions{}), startBrowser(t, browserOptions{})
 	teacher, link := desk.openClass(s.url)
 	ana := computer.open(link)
-	ana.find(".class-name input").named("").click()
-	ana.press("Ana" + kb.Enter)
+	enterName(ana, "Ana")
 	waitRows(t, teacher, "Ana")
-	teacher.find("main").button("Start a 10-minute quiz").click()
+	teacher.startQuiz()
 	ana.find(".clock").wantText("left")
 	teacher.close()
 	ana.find("class-status").wantText("teacher away")
-	ana.find(".choices button").click()
+	ana.find(".choices button").nth(0).click()
 	ana.find(".steps li:last-child button").click()
 	ana.answerDialogs(true)
 	ana.find(".actions").button("Hand in").click()
@@ -232,13 +227,11 @@ func TestTeachersTabsKeepToTheirClasses(t *testing.T) {
 	code := monday.find(".letters").wantText(" ")
 	again, _ := desk.openClass(s.url)
 	tuesday, _ := desk.openClass(s.url)
-	tuesday.find("tabraft-header").button("Class").click()
-	tuesday.find("tabraft-header").button("Start a new class").click()
+	tuesday.chooseInHeader("Class", "Start a new class")
 	waitTrue(t, tuesday, "the new class", loadTimeout, fmt.Sprintf("classroom.link() !== %q", link))
 	var otherLink string
 	tuesday.eval("classroom.link()", &otherLink)
-	monday.front()
-	projector := desk.adopt(newTab(t, desk.pages, func() { monday.button("Open the projector").click() }))
+	projector := monday.clickToOpen(monday.button("Open the projector"))
 	projector.find(".letters").wantText(code)
 
 	projector.eval(`void (window.codes = new Set(), new MutationObserver(([{ target }]) => codes.add(target.textContent))
@@ -263,8 +256,7 @@ func TestTeachersTabsKeepToTheirClasses(t *testing.T) {
 
 	monday.front()
 	monday.answerDialogs(true)
-	monday.find("tabraft-header").button("Class").click()
-	monday.find("tabraft-header").button("Delete from this browser").click()
+	monday.chooseInHeader("Class", "Delete from this browser")
 	waitTrue(t, again, "the second tab to leave the class", loadTimeout,
 		fmt.Sprintf(`classroom.link() !== %q && !Object.values(localStorage).join().includes('"Ann"')`, link))
 }

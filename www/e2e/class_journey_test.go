@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp/kb"
@@ -10,25 +9,30 @@ import (
 	"tabraft/raft/testkit/tier"
 )
 
-// chooseActivity selects an activity on the teacher's page with the arrow keys. name is the beginning of its name.
+// chooseActivity selects an activity on the teacher's page by typing. name is the beginning of its name.
 func (tb *tab) chooseActivity(name string) {
 	tb.t.Helper()
 	tb.find(".send").wantText("Send everyone")
-	tb.find(".activities label").named("Next activity").click()
-	var index int
-	tb.eval(fmt.Sprintf(`[...document.activeElement.options].findIndex(({ text }) => text.startsWith(%q))`, name), &index)
-	if index < 0 {
-		tb.t.Fatalf("there is no activity %q", name)
-	}
-	tb.press(kb.End + kb.Home + strings.Repeat(kb.ArrowDown, index))
+	tb.field("Next activity").choose(name)
+}
+
+// startQuiz starts a quiz on the teacher's page.
+func (tb *tab) startQuiz() {
+	tb.t.Helper()
+	tb.find(".activities").button("More").click()
+	tb.find(".activities").button("Start a 10-minute quiz").click()
 }
 
 // wantPrimary waits until the teacher's page has exactly one primary button, with this text.
 func wantPrimary(t *testing.T, teacher *tab, text string) {
 	t.Helper()
-	waitTrue(t, teacher, "the primary button "+text, loadTimeout, fmt.Sprintf(`((texts) => texts === %q || texts)(
-		[...document.querySelectorAll(".primary")].filter((e) => e.checkVisibility()).map((e) => e.textContent).join())`,
-		text))
+	waitFor(t, "the primary button "+text, loadTimeout, func() error {
+		shown, err := teacher.find(".primary").tryText()
+		if err == nil && shown != text {
+			err = fmt.Errorf("it is %q", shown)
+		}
+		return err
+	})
 }
 
 // wantAddressOnOneLine fails the test unless the whole address to type is visible on one line, at every width.
@@ -56,14 +60,12 @@ func TestTeachersJourney(t *testing.T) {
 	teacher := b.open(s.url + "class/")
 	code := teacher.find(".letters").wantText(" ")
 	wantPrimary(t, teacher, "Open the projector")
-	projector := b.adopt(newTab(t, b.pages, func() { teacher.find(".primary").named("Open the projector").click() }))
+	projector := teacher.clickToOpen(teacher.find(".primary").named("Open the projector"))
 	projector.find(".letters").wantText(code)
 
 	student := b.openAs(s.url + "join/")
-	student.find("main input").named("").click()
-	student.press(code + kb.Enter)
-	student.find(".class-name input").named("").click()
-	student.press("Zoe" + kb.Enter)
+	student.find("main input").fill(code + kb.Enter)
+	enterName(student, "Zoe")
 	teacher.find("class-board tbody").wantText("Zoe")
 	wantAddressOnOneLine(t, teacher)
 	wantAddressOnOneLine(t, projector)
@@ -103,7 +105,7 @@ func TestTeachersJourney(t *testing.T) {
 
 	// What the student has typed survives a part, a lesson and the return to the gap.
 	const typed = "// my own idea"
-	student.find("code-editor .code").named("").click()
+	student.find("code-editor .code").click()
 	student.press(kb.End + typed)
 	for _, step := range []struct{ choice, label, part, shows string }{
 		{"Part B", "part B", ".path", "Gap 4"},
@@ -114,6 +116,5 @@ func TestTeachersJourney(t *testing.T) {
 		teacher.find(".primary").named("Send everyone to " + step.label).click()
 		student.find(step.part).wantText(step.shows)
 	}
-	waitTrue(t, student, "the student's comment", spreadTimeout,
-		fmt.Sprintf("%s.textContent.includes(%q)", editorRoot, typed))
+	student.waitInEditor(".cm-line", typed)
 }

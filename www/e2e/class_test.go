@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/chromedp/kb"
+
 	"tabraft/raft/testkit/tier"
 )
 
@@ -68,8 +70,8 @@ func TestClassRunsTwoQuizzes(t *testing.T) {
 	student, projector := b.openAs(link), b.open(s.url+"class/projector/")
 	name := studentIdentity(t, student).Name
 	student.find(".class-name").button("Keep").click()
-	student.eval(`((field) => { field.value = "0042"; field.dispatchEvent(new Event("input")); })(
-		document.querySelector("class-status label input"))`, nil)
+	student.find("class-status").button(name).click()
+	student.field("Student number").fill("0042" + kb.Escape)
 	teacher.front()
 	teacher.find(".activities .now").wantText("Lesson 1")
 	teacher.find("main").button("Start a poll").click()
@@ -82,33 +84,33 @@ func TestClassRunsTwoQuizzes(t *testing.T) {
 	teacher.find("main").button("Show the answer").click()
 	projector.find("main").wantText("I do not know")
 	student.find(".class-ask").wantText("Close")
-	teacher.find("main").button("Start a 10-minute quiz").click()
+	teacher.startQuiz()
 	projector.find("main").wantText("0 of 1 submitted")
 	projector.find(".clock").wantText(":")
 	student.find(".clock").wantText("left")
 	student.answerDialogs(true)
-	student.eval(`document.querySelector(".choices button").click(),
-		document.querySelector(".steps li:last-child button").click(),
-		[...document.querySelectorAll(".actions button")].find((b) => b.textContent === "Hand in").click()`, nil)
+	student.find(".choices button").nth(0).click()
+	student.find(".steps li:last-child button").click()
+	student.find(".actions").button("Hand in").click()
 	projector.find("main").wantText("1 of 1 submitted")
-	waitTrue(t, student, "no poll to cover the quiz", spreadTimeout, `!document.querySelector(".class-ask").open`)
+	student.find(".class-ask").wantCount(0) // the poll must not cover the quiz
 	projector.front()
 	wantReadable(t, projector, "projector, test")
 
 	teacher.front()
 	teacher.find("main").button("End the quiz").click()
-	teacher.find("main").button("Start a 10-minute quiz").click()
+	teacher.startQuiz()
 	teacher.find(".results").wantText("0 of 1 submitted")
-	teacher.eval(`((menu) => { menu.selectedIndex = 0; menu.dispatchEvent(new Event("change")); })(
-		document.querySelector(".results select"))`, nil)
+	teacher.find(".results").field("Quiz").choose("Quiz 1")
 	teacher.find(".results").wantText("1 of 1 submitted")
 	teacher.find(".results table").wantText(name)
 	wantReadable(t, teacher, "class, results")
 	var exported string
-	teacher.eval(`new Promise((done) => {
+	teacher.eval(`void (window.exported = new Promise((done) => {
 		URL.createObjectURL = (file) => (done(file.text()), "#");
-		[...document.querySelectorAll("button")].find((b) => b.textContent === "Export progress as CSV").click();
-	})`, &exported)
+	}))`, nil)
+	teacher.chooseInHeader("Class", "Export progress as CSV")
+	teacher.eval("exported", &exported)
 	if !contains(exported, `"0042"`) {
 		t.Errorf("the export has no student number: %s", exported)
 	}
@@ -125,17 +127,13 @@ func TestClass(t *testing.T) {
 	s := startServer(t)
 	b := startBrowser(t, browserOptions{})
 	teacher, link := b.openClass(s.url)
-	teacher.find("tabraft-header").button("Limit help").within(labBuildTimeout).click() // before anybody has joined
-	teacher.eval(`((menu) => { menu.value = "seed"; menu.dispatchEvent(new Event("change", { bubbles: true })); })(
-		document.querySelector(".disclosure select"))`, nil)
+	teacher.chooseInHeader("Class", "Limit help") // before anybody has joined
+	teacher.field("Students see now").choose("The seed")
 	wantReadable(t, teacher, "class, limits")
-	teacher.find(".disclosure").button("✕").within(labBuildTimeout).click()
+	teacher.find(".disclosure").button("✕").click()
 	scans, types := b.openAs(link), b.openAs(s.url+"join/")
 	letters := teacher.find(".letters").wantText(" ")
-	waitTrue(t, types, "the page for the code", loadTimeout,
-		`document.readyState === "complete" && document.querySelector("form input") !== null`)
-	types.leaveBy(fmt.Sprintf(`document.querySelector("input").value = %q, document.forms[0].requestSubmit()`,
-		strings.ToLower(letters)))
+	types.find("main input").fill(strings.ToLower(letters) + kb.Enter)
 	first, second := studentIdentity(t, scans), studentIdentity(t, types)
 	wantReadable(t, types, "class, name")
 	types.find(".class-name").button("Keep").click()
@@ -175,7 +173,7 @@ func TestClass(t *testing.T) {
 	press("Start a poll")
 	types.find(".class-ask").wantText("I do not know")
 	wantReadable(t, types, "class, question")
-	types.find(".class-ask button").click()
+	types.find(".class-ask button").nth(0).click()
 	teacher.find(".answers").wantText("1 of 2 answered")
 	types.find(".class-ask").wantText(teacher.find(".answers strong").wantText("?"))
 	teacher.view(1366, 650, "light") // a laptop, without the browser's own bars
@@ -190,7 +188,7 @@ func TestClass(t *testing.T) {
 	press("Pause")
 	scans.find(".class-pause").wantText("Eyes up")
 	press("Resume")
-	waitTrue(t, scans, "the lesson to go on", spreadTimeout, `!document.querySelector(".class-pause").open`)
+	scans.find(".class-pause").wantCount(0)
 
 	scans.eval(`classroom.rename("Alexandria Montgomery-Smythe")`, nil)
 	scans.view(1366, 768, "light")
@@ -225,7 +223,8 @@ func TestClassFormsOneCluster(t *testing.T) {
 	waitBoard(t, teacher, "both students", loadTimeout, func(p []boardRow) bool { return len(p) == 2 })
 	teacher.chooseActivity("Gap 1:")
 	teacher.find(".activities").wantText("The lab is preloaded on 2 of 2 laptops")
-	teacher.eval(`[...document.querySelectorAll("main button")].find((b) => b.textContent.startsWith("Form a cluster")).click()`, nil)
+	teacher.find(".activities").button("More").click()
+	teacher.button("Form a cluster").click()
 	waitState(t, "the students' pages to be two of three servers", loadTimeout,
 		func(s State) bool { return len(s.Members) == 3 }, students...)
 	waitFor(t, "a student's page to lead, so that the class can close it", loadTimeout, func() error {
@@ -285,7 +284,7 @@ func TestClassShowsMistake(t *testing.T) {
 	teacher.find(".problems").wantText("Show on the projector")
 	projector := b.open(s.url + "class/projector/")
 	projector.find(".here").wantText("1 student")
-	teacher.eval(`document.querySelector(".problems .project").click()`, nil)
+	teacher.find(".problems").button("Show on the projector").click()
 	if shown := projector.find(".run").wantText(rule); contains(shown, who.Name) || !contains(shown, "S1") {
 		t.Errorf("the projector shows %q", shown)
 	}

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"fmt"
 	"testing"
 
 	"tabraft/raft/testkit/tier"
@@ -70,8 +69,7 @@ func TestFirefoxEditor(t *testing.T) {
 	tb := startFirefox(t).open(staticFiles(t) + "lab/")
 	wait := func(selector, text string) {
 		t.Helper()
-		waitTrue(t, tb, text, labBuildTimeout,
-			fmt.Sprintf("%s.querySelector(%q)?.textContent.includes(%q)", editorRoot, selector, text))
+		tb.inEditor(selector).having(text).within(labBuildTimeout).wantVisible()
 	}
 	waitTrue(t, tb, "the student's files", loadTimeout, "window.lab !== undefined")
 	tb.pressWith(foxControl, foxEnd)

@@ -50,7 +50,7 @@ func TestLabKeepsWorkOfWhichItCannotStoreAVersion(t *testing.T) {
 	}
 	pressInVersions := func(label string) {
 		tb.fileMenu("Earlier versions")
-		tb.find("dialog.versions li:last-child").button(label).within(labBuildTimeout).click()
+		tb.find("dialog.versions li:last-child").button(label).click()
 	}
 	wantWork := func(after string) {
 		t.Helper()
@@ -71,31 +71,27 @@ func TestLabKeepsWorkOfWhichItCannotStoreAVersion(t *testing.T) {
 	} {
 		tb.eval(`document.querySelector(".notice-line > span").replaceChildren()`, nil)
 		overwrite()
-		tb.find(".notice-line:not(.from-link)").wantText("cannot keep a version of them: its storage or the disk is full")
-
+		tb.find(labNotice).wantText("cannot keep a version of them: its storage or the disk is full")
 		wantWork(name)
 	}
 
 	pressInVersions("Compare")
 	tb.find("dialog.changes").wantText("mine.go (new)")
-	tb.eval(`document.querySelector("dialog.changes > div").shadowRoot.querySelector("button").click()`, nil)
+	revertFirstChange(tb)
 	tb.find("dialog.changes").wantText("Nothing was reverted")
 	wantWork("a revert")
-	tb.eval(`document.querySelector("dialog.changes").close()`, nil)
+	tb.find("dialog.changes").button("Close").click()
 
-	var listed int
 	tb.fileMenu("Earlier versions")
-	tb.eval(`document.querySelectorAll("dialog.versions[open] li").length`, &listed)
-	if listed != 1 {
-		t.Errorf("%d versions are listed, and one is stored", listed)
-	}
-	tb.eval(`document.querySelector("dialog.versions[open]").close(), (window.isFull = false)`, nil)
+	tb.find("dialog.versions li").wantCount(1) // only one is stored
+	tb.find("dialog.versions").button("Close").click()
+	tb.eval(`window.isFull = false`, nil)
 	tb.fileMenu("the course's empty skeleton")
 	waitTrue(t, tb, "the skeleton", loadTimeout, `!lab.save().includes("three weeks")`)
 	tb.reload()
 	tb.waitVersion("skeleton")
 	tb.fileMenu("Earlier versions")
-	tb.find("dialog.versions li:first-child").button("Restore").within(labBuildTimeout).click()
+	tb.find("dialog.versions li:first-child").button("Restore").click()
 	waitTrue(t, tb, "the work", loadTimeout, `lab.save().includes("three weeks")`)
 }
 
@@ -135,13 +131,13 @@ func TestLabAfterItsDatabaseWasDeleted(t *testing.T) {
 	tb.waitWord("three weeks")
 	tb.waitStored("three weeks")
 	wantReadable(t, tb, "lab, restored")
-	tb.find(loss).button("Dismiss").within(labBuildTimeout).click()
+	tb.find(loss).button("Dismiss").click()
 
 	tb.clearSiteData("indexeddb")
 	tb.writeWord("while open")
 	tb.find(loss).wantText("from before the deletion are gone")
 
-	tb.find(loss).button("Dismiss").within(labBuildTimeout).click()
+	tb.find(loss).button("Dismiss").click()
 	tb.clearSiteData("local_storage,indexeddb")
 	tb.writeWord("while open, without a copy")
 	tb.find(loss).wantText("from before the deletion are gone")

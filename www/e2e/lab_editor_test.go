@@ -36,7 +36,7 @@ func (tb *tab) edit(code string) {
 	tb.t.Helper()
 	before, after, _ := strings.Cut(code, "‸")
 	tb.writeFiles("", map[string]string{"edited.go": editedHeader + before + after + "\n"})
-	tb.find(".files").button("edited.go").within(labBuildTimeout).click()
+	tb.openFile("edited.go")
 	tb.shortcut(ctrl, "End", "End", 35)
 	for range after + "\n" {
 		tb.shortcut(0, "ArrowLeft", "ArrowLeft", 37)
@@ -58,10 +58,20 @@ func (tb *tab) waitEdited(text string) {
 // waitInEditor waits until an element in the editor contains a text.
 func (tb *tab) waitInEditor(selector, text string) {
 	tb.t.Helper()
-	waitTrue(tb.t, tb, fmt.Sprintf("%q in %s", text, selector), loadTimeout, fmt.Sprintf(`(() => {
-		const text = [...%s.querySelectorAll(%q)].map(({ textContent }) => textContent).join();
-		return text.includes(%q) || text;
-	})()`, editorRoot, selector, text))
+	tb.inEditor(selector).having(text).wantVisible()
+}
+
+// inEditor returns the element of the editor's shadow root that matches a CSS selector.
+func (p *pageAPI) inEditor(css string) locator { return p.find("code-editor .code").find(css) }
+
+// openFile shows a file in the editor, and leaves the focus there.
+func (p *pageAPI) openFile(name string) {
+	p.t.Helper()
+	// At a gap, the editor shows only the open file's tab, which unfolds the others.
+	if p.find("[data-one-file] .files:not(.unfolded)").count() > 0 {
+		p.find(".files [aria-selected=true]").click()
+	}
+	p.find(".files").button(name).click()
 }
 
 // accept waits until the wanted completion is selected, and then presses a key. It pauses first, because CodeMirror
@@ -164,8 +174,8 @@ func TestEditorUnderstandsGo(t *testing.T) {
 	tb.shortcut(ctrl, "s", "KeyS", 83)
 	tb.waitEdited("x := 1")
 	tb.press("+)")
-	tb.find(".compiler").button("Format").within(labBuildTimeout).click()
-	tb.find(".notice-line").wantText("edited.go cannot be formatted because of a syntax error in line 5")
+	tb.find(".compiler").button("Format").click()
+	tb.find(labNotice).wantText("edited.go cannot be formatted because of a syntax error in line 5")
 
 	tb.edit("import \"fmt\"\n\nvar _ = time.Now‸")
 	tb.shortcut(ctrl, "s", "KeyS", 83)
@@ -174,12 +184,13 @@ func TestEditorUnderstandsGo(t *testing.T) {
 	tb.edit(method + "rf.votedfor = 1\n\trf.curentTerm = 1‸\n}")
 	tb.find(".problems").wantText("Did you mean rf.currentTerm?")
 	tb.shortcut(ctrl, ".", "Period", 190)
-	tb.find(".problems").button("Correct it").within(labBuildTimeout).click()
+	tb.find(".problems").button("Correct it").click()
 	tb.waitEdited("rf.votedFor = 1\n\trf.currentTerm = 1")
 
+	tb.inEditor(".cm-activeLine").click() // the button has taken the focus from the editor
 	tb.shortcut(0, "F1", "F1", 112)
 	tb.find(".editor-keys").wantText("Go to the definition")
-	tb.find(".editor-keys").button("✕").within(labBuildTimeout).click()
+	tb.find(".editor-keys").button("✕").click()
 
 	tb.shortcut(ctrl|shift, "F", "KeyF", 70)
 	tb.press("func (rf *raft) upto")
@@ -200,6 +211,5 @@ func TestEditorUnderstandsGo(t *testing.T) {
 	tb.press("nobody")
 	tb.waitInEditor(completionList, "nobody")
 	tb.pressCtrlEnter()
-	waitTrue(t, tb, "no list of completions", loadTimeout,
-		fmt.Sprintf("!%s.querySelector(%q)", editorRoot, completionList))
+	tb.inEditor(completionList).wantCount(0)
 }

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -158,28 +159,65 @@ func (p *pageAPI) labRow(test string) (labRow, error) {
 // printedOutput unfolds what a test's run has printed, waits until the line above it has some words, and returns it.
 func (tb *tab) printedOutput(test, words string) (output string) {
 	tb.t.Helper()
-	section := fmt.Sprintf(`document.querySelector("#test-%s .output")`, test)
-	tb.eval(`void (`+section+`.open = true)`, nil)
-	waitTrue(tb.t, tb, "the output to have "+words, labRunTimeout,
-		fmt.Sprintf(`((text) => text.includes(%q) || text)(%s.querySelector(".note").textContent)`, words, section))
-	tb.eval(section+`.querySelector("pre").textContent`, &output)
+	section := tb.find("#test-" + test + " .output")
+	section.wantVisible()
+	if section.find(".note").count() == 0 {
+		section.button("Printed output").click()
+	}
+	section.find(".note").having(words).within(labRunTimeout).wantVisible()
+	// The page does not lay out the lines that are out of view, so innerText would lack them.
+	tb.eval(fmt.Sprintf(`document.querySelector("#test-%s .output pre").textContent`, test), &output)
 	return output
 }
 
-// selectTest clicks the test with the given name in the lab's list of tests.
-func (p *pageAPI) selectTest(name string) {
+// showTests makes the list of tests visible. The debugger covers it, and a gap that is not yet checked folds it.
+func (p *pageAPI) showTests() {
 	p.t.Helper()
-	p.eval(fmt.Sprintf(`document.querySelector(".test-names [aria-label^=%s]").click()`, name), nil)
+	p.find("lab-tests .start, [data-debug] lab-test").wantVisible()
+	for _, name := range []string{"← All tests", "Show the tests"} {
+		if button := p.find("lab-tests").button(name); button.count() > 0 {
+			button.click()
+		}
+	}
 }
 
-// labEnter types a number into the field with a label.
-func (p *pageAPI) labEnter(label string, number int) {
+// selectTest opens the panel of a test, such as ReElection2A, from the list of its part.
+func (p *pageAPI) selectTest(test string) {
 	p.t.Helper()
-	p.eval(fmt.Sprintf(`(() => {
-		const field = document.querySelector('lab-tests input[aria-label="%s"]');
-		field.value = %d;
-		field.dispatchEvent(new Event("input"));
-	})()`, label, number), nil)
+	p.showTests()
+	var label string
+	p.eval(fmt.Sprintf(`document.getElementById("test-%s").ariaLabel`, test), &label)
+	name, part, _ := strings.Cut(label, " ")
+	row := p.find(".test-names").button(name + ":")
+	if row.count() == 0 {
+		p.find(".parts .segments").button("Part " + part).click()
+	}
+	row.click()
+}
+
+// inManySeeds unfolds the section "Many seeds", lets use work in it, and folds it again.
+func (p *pageAPI) inManySeeds(use func(section locator)) {
+	p.t.Helper()
+	p.showTests()
+	section := p.find("lab-tests .many")
+	section.button("Many seeds").click()
+	use(section)
+	section.button("Many seeds").click()
+}
+
+// setSeed fixes the seed of the following runs.
+func (p *pageAPI) setSeed(seed int) {
+	p.t.Helper()
+	p.inManySeeds(func(section locator) { section.field("First seed").fill(strconv.Itoa(seed)) })
+}
+
+// repeatTests starts many runs with a button such as "Repeat all parts".
+func (p *pageAPI) repeatTests(button string, times int) {
+	p.t.Helper()
+	p.inManySeeds(func(section locator) {
+		section.field("Runs of each test").fill(strconv.Itoa(times))
+		section.button(button).click()
+	})
 }
 
 // compareDigests checks that each test gives the same digest in the page as in a program that the go command builds,
@@ -254,7 +292,8 @@ func main() {
 // runLabTest runs one test and waits for its end.
 func (p *pageAPI) runLabTest(test string) labRow {
 	p.t.Helper()
-	p.find("#test-" + test).button("Run").within(labBuildTimeout).click()
+	p.selectTest(test)
+	p.find("#test-" + test).button("Run").click()
 	return p.waitLabTest(test)
 }
 

@@ -53,14 +53,14 @@ func TestGapsOfAStudentWhoLeavesThePath(t *testing.T) {
 	t.Parallel()
 	site := staticFiles(t)
 	tb := startBrowser(t, browserOptions{}).openLab(site)
-	tb.find(".controls").button("Check gap 1").within(labBuildTimeout).click()
+	tb.find(".controls").button("Check gap 1").click()
 	tb.find(".rows h2").wantText("Gap 1: 2 of 7 cases fail.")
 	tb.eval(`lab.write("crash.go", 'package raft\n\nimport "log"\n\n' +
 		'func exit() bool { log.Fatal("no vote"); return false }\n\nfunc again() bool { return !again() }\n')`, nil)
 	reasons := map[string]string{"exit()": "exits after printing “no vote”", "again()": "keeps calling itself"}
 	for call, why := range reasons {
 		tb.replaceInFiles(`/grant := .*/`, "grant := "+call)
-		tb.find(".controls").button("Check gap 1").within(labBuildTimeout).click()
+		tb.find(".controls").button("Check gap 1").click()
 		tb.find(".rows[data-state=wrong] .why").within(labBuildTimeout).wantText(why)
 	}
 	tb.replaceInFiles(`/grant := .*/`,

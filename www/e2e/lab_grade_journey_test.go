@@ -61,8 +61,7 @@ func (tb *tab) saveAsFile(folder string) {
 	mustCall(tb, cdpbrowser.SetDownloadBehavior, cdpbrowser.SetDownloadBehaviorParams{
 		Behavior: cdpbrowser.SetDownloadBehaviorBehaviorAllow, DownloadPath: folder,
 	})
-	tb.find(".file-menu").button("File").click()
-	tb.find("[role=menuitem]").named("Save as a file").click()
+	tb.fileMenu("Save as a file")
 	waitFor(tb.t, "the saved file", loadTimeout, func() error {
 		_, err := os.Stat(filepath.Join(folder, "myraft.txtar")) // the browser renames it when it is complete
 		return err

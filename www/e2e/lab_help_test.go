@@ -54,7 +54,7 @@ func TestLabPageHelpsWithCommonMistakes(t *testing.T) {
 	if n := strings.Count(text, "fmt"); n != 2 {
 		t.Errorf("one missing import is explained like this:\n%s", text)
 	}
-	tb.find(".problems").button("Add the import").within(labBuildTimeout).click()
+	tb.find(".problems").button("Add the import").click()
 	// The page type-checks the files, and also builds them once its compiler has loaded. The status shows whichever of
 	// the two finishes last.
 	waitTrue(t, tb, "files without a mistake", labBuildTimeout,
@@ -69,7 +69,7 @@ func TestLabPageHelpsWithCommonMistakes(t *testing.T) {
 	}`
 	tb.eval(fmt.Sprintf(`window.change = %s; lab.write("system.go", %q); change("grant := false", "grant := args.Term == rf.currentTerm && rf.votedFor == nobody"); change("rf.currentTerm = term\n", "rf.currentTerm, rf.votedFor, rf.role = term, nobody, Follower\n"); change("\tgo rf.ticker()\n", "\ttryEverything()\n\tgo rf.ticker()\n")`, change, system), nil)
 	tb.eval(fmt.Sprintf(`lab.write("order.go", %q); 0`, printsToBothStreams), nil)
-	tb.labEnter("First seed", 77)
+	tb.setSeed(77)
 	r := tb.runLabTest("InitialElection2A")
 	output := tb.printedOutput("InitialElection2A", "lines")
 	if r.State != "passed" || strings.Count(output, "tried everything, 0 panics") != 3 ||
@@ -79,15 +79,18 @@ func TestLabPageHelpsWithCommonMistakes(t *testing.T) {
 	if !strings.Contains(output, "first\nsecond\nthird\n") {
 		t.Errorf("the output is out of order:\n%s", output)
 	}
-	tb.find("#test-InitialElection2A").button("What happened?").within(labBuildTimeout).click()
+	tb.find("#test-InitialElection2A").button("What happened?").click()
 	tb.find("#test-InitialElection2A .trace").wantText("requests votes for term 1")
 	tb.find("#test-InitialElection2A h4").within(labBuildTimeout).wantText("Your variables") // the recording changes the rows
+	message := tb.find("#test-InitialElection2A .message")
 	waitFor(t, "a step with a delivered message", spreadTimeout, func() error {
 		tb.press(kb.ArrowDown)
-		return tb.tryEval(`if (document.querySelector("#test-InitialElection2A .message").hidden) throw new Error("not yet")`, nil)
+		_, err := message.tryText()
+		return err
 	})
 	tb.find("#test-InitialElection2A .values").wantText("votedFor")
-	tb.find("#test-InitialElection2A .message").button("Or never?").within(labBuildTimeout).click()
+	message.button("Message").click()
+	message.button("Or never?").click()
 	tb.find("#test-InitialElection2A h3").wantText("Still passes if")
 	tb.press(kb.Escape)
 	tb.find("#test-InitialElection2A h3").wantText("Your Raft passes")
@@ -114,7 +117,7 @@ func insertLines(t *testing.T, tb *tab) {
 	t.Helper()
 	const lines = "// one\n\t// two\n\n// three"
 	tb.eval(`lab.write("lines.go", "package raft\n\n// a\n// b\n\n// c\n// d\n")`, nil)
-	tb.find(".files").button("lines.go").within(labBuildTimeout).click()
+	tb.openFile("lines.go")
 	tb.press(kb.ArrowDown + kb.ArrowDown)
 	for range 2 {
 		mustCall(tb, input.DispatchKeyEvent, input.DispatchKeyEventParams{
@@ -132,10 +135,11 @@ func insertLines(t *testing.T, tb *tab) {
 func continueWithDatabase(t *testing.T, tb *tab) {
 	t.Helper()
 	tb.writeFiles("", goFiles(t, textbook), "package textbook", "package raft")
-	tb.find(".chapters").button("Database").within(labBuildTimeout).click()
+	tb.showTests()
+	tb.find(".chapters").button("Database").click()
 	tb.find("dialog .introduction").wantText("linearizable")
 	wantReadable(t, tb, "lab, introduction")
-	tb.find("dialog").button("Go to the code").within(labBuildTimeout).click()
+	tb.find("dialog").button("Go to the code").click()
 	tb.waitGaps("10 Find the leader, 11 Answer the right client")
 	tb.pressCtrlEnter()
 	if r := tb.waitLabTest("Basic4A"); r.State != "failed" || !contains(r.Line, "client 0 has waited") {
@@ -152,7 +156,7 @@ func continueWithDatabase(t *testing.T, tb *tab) {
 	// Opening part F (shards) keeps the database's files and test results.
 	tb.eval(`window.database = lab.save(); location.hash = "#part=F"`, nil)
 	tb.waitGaps("16 Move the shards")
-	tb.find("dialog").button("Go to the code").within(labBuildTimeout).click()
+	tb.find("dialog").button("Go to the code").click()
 	tb.eval(`location.hash = "#part=E"`, nil)
 	waitTrue(t, tb, "the database and its results", loadTimeout,
 		`lab.save().startsWith(database) && document.querySelector("[aria-label='OnePartition4A: passed']") !== null`)

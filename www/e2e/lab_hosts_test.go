@@ -36,10 +36,10 @@ func TestHostsGiveTheSameVerdict(t *testing.T) {
 		check(input, "lab run on the archive", verdictOfRun(t, archive))
 		page.dropFile(input.Name+".zip", input.Files.Zip(t))
 		if input.Verdict == "" {
-			page.find(".notice-line").wantText("raft_backup")
+			page.find(labNotice).wantText("raft_backup")
 			continue
 		}
-		page.find(".notice-line").wantText("This is " + input.Name + ".zip.")
+		page.find(labNotice).wantText("This is " + input.Name + ".zip.")
 		check(input, "the archive in the page", page.verdict())
 		url, server := startLab(t, folder)
 		served := b.openLab(url)

@@ -18,10 +18,11 @@ func TestLabHandlesCommonEditingHabits(t *testing.T) {
 	t.Parallel()
 	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
 
+	tb.eval(`addEventListener("keydown", (event) => (window.lastKey = event), { capture: true })`, nil)
+	tb.pressWithControl("s")
 	var dialog bool
-	tb.eval(`document.querySelector("code-editor").dispatchEvent(new KeyboardEvent("keydown",
-		{ key: "s", ctrlKey: true, bubbles: true, cancelable: true }))`, &dialog)
-	tb.find(".notice-line").wantText("saved in this browser")
+	tb.eval("!lastKey.defaultPrevented", &dialog)
+	tb.find(labNotice).wantText("saved in this browser")
 	if dialog {
 		t.Error("Ctrl-S also opens the browser's dialog")
 	}
@@ -32,7 +33,7 @@ func TestLabHandlesCommonEditingHabits(t *testing.T) {
 		lab.write(name, text.replace("return rf\n", "ok\u00a0：= “ok”；_\u200b = ok\n\treturn rf\n"));
 	})()`, nil)
 	tb.find(".problems").wantText("Chinese, Japanese or Korean keyboard")
-	tb.find(".problems").button("Replace with ASCII").within(labBuildTimeout).click()
+	tb.find(".problems").button("Replace with ASCII").click()
 	var problems string
 	const build = `lab.build().then((problems) => problems.map(({ message }) => message).join())`
 	must.Succeed(t, tb.evalWithin(labBuildTimeout, build, &problems))
@@ -43,14 +44,13 @@ func TestLabHandlesCommonEditingHabits(t *testing.T) {
 	raft, err := os.ReadFile("../../raft/lab/skeleton/raft.go")
 	must.Succeed(t, err)
 	// The user pastes a complete Raft into one of the files.
-	tb.eval(`(() => {
-		window.mine = lab.files().find(({ text }) => text.includes("func Make("));
-		[...document.querySelectorAll(".files button")].find(({ textContent }) => textContent === mine.name).click();
-		lab.write(mine.name, lab.files().map(({ text }) => text).join("\n"));
-	})()`, nil)
-	tb.find(".notice-line").wantText("is a complete Raft")
+	var name string
+	tb.eval(`(window.mine = lab.files().find(({ text }) => text.includes("func Make("))).name`, &name)
+	tb.openFile(name)
+	tb.eval(`void lab.write(mine.name, lab.files().map(({ text }) => text).join("\n"))`, nil)
+	tb.find(labNotice).wantText("is a complete Raft")
 	tb.eval(`lab.write(mine.name, mine.text); 0`, nil)
-	waitTrue(t, tb, "the question to end", loadTimeout, `document.querySelector(".notice-line").hidden`)
+	tb.find(labNotice).wantCount(0)
 	tb.writeFiles("kvraft/", map[string]string{"server.go": "package kvraft // my work\n"})
 	course := strings.NewReplacer(`"tabraft/raft/lab/labrpc"`, `"6.5840/labrpc"`, "pause()", "").Replace(string(raft))
 	var notice string
@@ -63,12 +63,12 @@ func TestLabHandlesCommonEditingHabits(t *testing.T) {
 	if !strings.Contains(notice, "Opening raft.go") {
 		t.Errorf("during the import, the notice is %q", notice)
 	}
-	tb.find(".notice-line").wantText("raft.go is a complete Raft")
-	tb.find(".notice-line").button("Replace the other files").within(labBuildTimeout).click()
-	tb.find(".notice-line").wantText("This is raft.go. Your previous work is under File")
+	tb.find(labNotice).wantText("raft.go is a complete Raft")
+	tb.find(labNotice).button("Replace the other files").click()
+	tb.find(labNotice).wantText("This is raft.go. Your previous work is under File")
 	const hasService = `lab.save().includes("// my work")`
 	waitTrue(t, tb, "the service to stay beside the new Raft", loadTimeout, hasService)
-	tb.find(".notice-line").button("Remove them").within(labBuildTimeout).click()
+	tb.find(labNotice).button("Remove them").click()
 	waitTrue(t, tb, "the service to be removed", loadTimeout, "!"+hasService)
 	must.Succeed(t, tb.evalWithin(labBuildTimeout, build, &problems))
 	if problems != "" {
@@ -99,7 +99,7 @@ func importBesideOldService(t *testing.T, tb *tab, raft string) {
 		"kvsrv1/rpc/rpc.go": "package rpc\n",
 		"unused/unused.go":  "package unused\n",
 	})
-	tb.find(".parts .segments").button("Part C").within(labBuildTimeout).click()
+	tb.find(".parts .segments").button("Part C").click()
 	tb.dropFile("course.zip", sample.Files{
 		"src/go.mod": "module 6.5840\n", "src/raft/consensus.go": raft, "src/raft/aid.go": "package raft\n",
 	}.Zip(t))

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/chromedp/cdproto/input"
-	"github.com/chromedp/chromedp/kb"
 
 	"tabraft/raft/testkit/tier"
 )
@@ -28,8 +27,7 @@ func TestJourneyOfAStudent(t *testing.T) {
 	tooEarly.close()
 	tb.front()
 
-	tb.find(".file-menu").button("File").click()
-	tb.find("[role=menuitem]").named("the course's empty skeleton").click()
+	tb.fileMenu("the course's empty skeleton")
 	tb.find(".task").wantText("Part A: leader election")
 	wantShown(t, tb, true, besidesTheGap...)
 
@@ -38,8 +36,8 @@ func TestJourneyOfAStudent(t *testing.T) {
 	raft := strings.Replace(persisting, "rf.persister.Save(buf.Bytes(), rf.snapshot)", "", 1)
 	tb.pasteIntoEditor(strings.ReplaceAll(raft, "VoteGranted", "voteGranted"))
 	tb.pressCtrlEnter()
-	tb.find("lab-test:not([hidden]) .verdict").within(
-		labBuildTimeout).wantText("voteGranted of RequestVoteReply starts with a lower-case")
+	tb.find("lab-test:not([hidden]) .verdict").within(labBuildTimeout).
+		wantText("voteGranted of RequestVoteReply starts with a lower-case")
 
 	tb.find(".chain").within(labBuildTimeout).wantText("declares")
 	tb.waitInEditor(".cm-line.current", "voteGranted")
@@ -48,9 +46,9 @@ func TestJourneyOfAStudent(t *testing.T) {
 
 	tb.pasteIntoEditor(raft)
 	tb.pressCtrlEnter()
-	tb.find("button.next").named("Next: part B").click()
+	tb.find("button.next").named("Next: part B").within(labBuildTimeout).click()
 	tb.find(".task").wantText("Part B: log replication")
-	waitTrue(t, tb, "no card of part A", loadTimeout, `!document.querySelector("lab-test:not([hidden])")`)
+	tb.find("lab-test").wantCount(0)
 	tb.openPart("Database")
 	tb.openPart("Shards")
 	tb.find(".chapters").button("Raft").click()
@@ -61,8 +59,8 @@ func TestJourneyOfAStudent(t *testing.T) {
 
 	tb.front()
 	tb.pasteIntoEditor(persisting)
-	tb.find("header").button("More").click()
-	followRoomWithPersistence(t, tb.clickToOpen(tb.find("header").button("Run it in tabs")))
+	tb.find("tabraft-header").button("More").click()
+	followRoomWithPersistence(t, tb.clickToOpen(tb.find("tabraft-header").button("Run it in tabs")))
 
 	// The service's Clerk does not fail over yet, and the page shows where to go on.
 	tb.front()
@@ -128,7 +126,7 @@ func followRoomWithoutPersistence(t *testing.T, host *tab) {
 // followRoomWithPersistence does the same for a Raft whose log moves with its server.
 func followRoomWithPersistence(t *testing.T, host *tab) {
 	host.front()
-	host.find(roomButton).named("Send a command").click()
+	host.find(roomButton).named("Send a command").within(labBuildTimeout).click()
 	host.repeatUntilDrawn("hello")
 	for _, tb := range loseAndRegainLeader(t, openTabForEachServer(t, host)) {
 		tb.close()
@@ -167,8 +165,7 @@ func loseAndRegainLeader(t *testing.T, tabs []*tab) []*tab {
 	survivor.find(roomButton).named("Send another command").click()
 	survivor.repeatUntil("world", `document.querySelector("section.trouble").textContent.includes("enough to commit")`)
 	survivor.find(bannerStep).wantText("Reopen S")
-	waitTrue(t, survivor, "the closed server to lack the command", loadTimeout,
-		`!!document.querySelector('cluster-ring [data-role="down"] [data-mark="missing"]')`)
+	survivor.find(`cluster-ring [data-role="down"] [data-mark="missing"]`).wantVisible()
 	wantReadable(t, survivor, "own Raft without its leader")
 
 	reopened := survivor.openRoomTab("Reopen S")
@@ -212,9 +209,7 @@ func forwardCommand(t *testing.T, tabs []*tab) {
 	waitFor(t, "a follower's tab to forward a command", labRunTimeout, func() error {
 		for _, tb := range tabs { // on a busy machine, the leader may have changed
 			if own, err := tb.labRaft(); err == nil && !own.Leader {
-				tb.front()
-				tb.find("#command").click()
-				tb.press("two" + kb.Enter)
+				tb.startCommand("two")
 				return tb.tryEval(`(async () => {
 					const last = () => document.querySelector("tabraft-console .item:last-child");
 					while (!["done", "failed"].includes(last().dataset.kind))
@@ -254,8 +249,7 @@ func wantSteadyRows(t *testing.T, tb *tab) {
 		t.Errorf("the last server's row has stood at %v", tops)
 	}
 	tb.find("lab-seat").button("S2").click()
-	waitTrue(t, tb, "the row above to stay open", spreadTimeout,
-		`document.querySelectorAll("lab-seat [open]").length === 2`)
+	tb.find("lab-seat [open]").wantCount(2)
 	for _, seat := range []string{"S2", "S1"} {
 		tb.find("lab-seat").button(seat).click()
 	}
@@ -283,8 +277,7 @@ func (tb *tab) repeatUntil(command, condition string) {
 		if err := tb.tryEval(holdsSoon, &holds); err != nil || holds {
 			return err
 		}
-		tb.find("#command").click()
-		tb.press(command + kb.Enter)
+		tb.startCommand(command)
 		return fmt.Errorf("this is false: %s", condition)
 	})
 }

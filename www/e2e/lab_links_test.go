@@ -48,7 +48,7 @@ func TestRestoreItBringsBackTheStudentsOwnLatestWork(t *testing.T) {
 	}
 	restore := func(words string) {
 		t.Helper()
-		tb.find(".from-link").button("Restore it").within(labBuildTimeout).click()
+		tb.find(".from-link").button("Restore it").click()
 		want(words)
 	}
 	write("", "graded")
@@ -77,7 +77,7 @@ func TestRestoreItBringsBackTheStudentsOwnLatestWork(t *testing.T) {
 	tb.fileMenu("the course's empty skeleton")
 	want("laterDatabase")
 	tb.fileMenu("Earlier versions")
-	tb.find("dialog.versions").button("Restore").within(labBuildTimeout).click()
+	tb.find("dialog.versions li").nth(0).button("Restore").click()
 	want("latest laterDatabase")
 	open(graded, "graded laterDatabase")
 	restore("latest laterDatabase")

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
 
@@ -14,8 +13,11 @@ const raceNote = "lab-tests .races"
 // runPart runs a part of the lab, and waits until it has passed.
 func (p *pageAPI) runPart(part string) {
 	p.t.Helper()
-	p.find(".parts").button("Part " + part).within(labBuildTimeout).click()
-	p.find("section.controls").button("Run part " + part).within(labBuildTimeout).click()
+	p.showTests()
+	if tabs := p.find(".parts .segments"); tabs.count() > 0 { // a service with one part has none
+		tabs.button("Part " + part).click()
+	}
+	p.find("section.controls").button("Run part " + part).click()
 	waitTrue(p.t, p.tab, "part "+part+" to pass", labBuildTimeout, fmt.Sprintf(`
 		document.querySelector(".summary").ariaBusy === "false" &&
 		document.querySelector('.parts [title="Part %s"] small').dataset.state === "passed"`, part))
@@ -45,10 +47,7 @@ func (p *pageAPI) writeRaft(name, old, replacement string) {
 // wantRaceNote waits for a result of the check for data races, which must contain some words.
 func wantRaceNote(t *testing.T, tb anyTab, words string) string {
 	t.Helper()
-	tb.find(raceNote).within(labBuildTimeout).wantText(words)
-	note, err := tb.find(raceNote).tryText()
-	must.Succeed(t, err)
-	return note
+	return tb.find(raceNote).within(labBuildTimeout).wantText(words)
 }
 
 // A student removes a lock, follows the note to the line, and puts the lock back.
@@ -63,9 +62,8 @@ func findAndFixARace(t *testing.T, tb anyTab, p *pageAPI, whileShown func()) {
 		t.Errorf("the note says:\n%s", note)
 	}
 	whileShown()
-	p.find(raceNote).button("raft.go:").within(labBuildTimeout).click()
-	waitTrue(t, tb, "the link to open its file", loadTimeout,
-		`document.querySelector(".files [aria-selected=true]").textContent.startsWith("raft.go")`)
+	p.find(raceNote).button("raft.go:").nth(0).click()
+	tb.find(".files [aria-selected=true]").named("raft.go").wantVisible()
 
 	p.writeRaft("", "", "")
 	tb.find(raceNote).wantText("before your last change")
@@ -77,18 +75,18 @@ func findAndFixARace(t *testing.T, tb anyTab, p *pageAPI, whileShown func()) {
 func findARaceBesideAFailure(t *testing.T, tb *tab) {
 	const test = "#test-InitialElection2A"
 	tb.writeRaft("election.go", "rf.becomeLeaderWith(*votes)", "go func() { _ = rf.currentTerm }()")
-	tb.find("section.controls").button("Run part A").within(labBuildTimeout).click()
+	tb.find("section.controls").button("Run part A").click()
 	tb.find(raceNote).within(labBuildTimeout).wantText("Your code also has a data race. Press")
 	tb.find(test + " h4").within(labBuildTimeout).wantText("Your variables")
 	tb.find("lab-test").button("← All tests").click()
 	tb.find(raceNote + " h2").wantText("Your code also has a data race")
 	wantRaceNote(t, tb, "Data race on rf.currentTerm")
-	waitTrue(t, tb, "the note's paragraphs to be folded", loadTimeout,
-		`![...document.querySelectorAll("`+raceNote+` p")].some((p) => p.checkVisibility())`)
+	tb.find(raceNote + " p").wantCount(0) // they are folded
 	wantReadable(t, tb, "a data race beside a failure")
 
 	tb.writeRaft("", "", "")
-	tb.find(test).button("Run again with seed").within(labBuildTimeout).click()
+	tb.find(test).button("Debug this run").click()
+	tb.find(test).button("Run again").click()
 	tb.find(test + " .verdict").within(labBuildTimeout).wantText("one pass does not show a fix")
 	wantRaceNote(t, tb, "before your last change")
 }
@@ -104,7 +102,7 @@ func TestPageFindsDataRaces(t *testing.T) {
 		wantReadable(t, tb, "a data race beside the debugger")
 		tb.find("lab-test").button("← All tests").click()
 		wantRaceNote(t, tb, "Data race on rf.")
-		tb.find("lab-tests").button("Next: part B").within(labBuildTimeout).click()
+		tb.find("lab-tests").button("Next: part B").click()
 		tb.find("section.controls").wantText("Run part B")
 		wantRaceNote(t, tb, "Put rf.mu.Lock() and rf.mu.Unlock() around")
 	})
@@ -130,7 +128,7 @@ func TestPageFindsDataRacesInAService(t *testing.T) {
 	tb.writeRaft("", "", "")
 	tb.writeFiles("kvraft/", goFiles(t, "../../raft/lab/service/kvraft"), "tabraft/raft/lab/textbook", "myraft",
 		"\top.Id = rand.Int63()\n", "\top.Id = rand.Int63()\n\t_ = len(kv.waiting)\n")
-	tb.find(".chapters").button("Database").within(labBuildTimeout).click()
+	tb.find(".chapters").button("Database").click()
 	tb.runPart("E")
 	wantRaceNote(t, tb, "Data race on kv.waiting: written at kvraft/server.go:")
 }

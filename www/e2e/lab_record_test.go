@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"fmt"
 	"testing"
 
 	"github.com/chromedp/chromedp/kb"
@@ -10,13 +9,13 @@ import (
 // waitCurrentLine waits until the editor marks a line that contains a text, including its inline values.
 func waitCurrentLine(t *testing.T, tb *tab, text string) {
 	t.Helper()
-	waitTrue(t, tb, "the current line to have "+text, spreadTimeout,
-		fmt.Sprintf(`!!%s.querySelector(".current")?.textContent.includes(%q)`, editorRoot, text))
+	tb.waitInEditor(".current", text)
 }
 
 // askWhy selects an inline value of the current line.
 func askWhy(tb *tab, name string) {
-	tb.eval(editorRoot+`.querySelector('.current [title^="Why is `+name+` "]').click()`, nil)
+	tb.t.Helper()
+	tb.inEditor(`.current [title^="Why is ` + name + ` "]`).click()
 }
 
 // wantCalmDebugger checks that a laptop's window shows few controls, enough code, five aligned logs and a variable.
@@ -48,7 +47,7 @@ func followClearedVote(t *testing.T, tb *tab) {
 	waitCurrentLine(t, tb, "rf.votedFor = nobody")
 	waitTrue(t, tb, "the replay to be the same run", spreadTimeout, `lab.failures().every(({ replay }) => !replay)`)
 
-	tb.find(".chain").button("follower.go:89 in acceptLeader").within(labBuildTimeout).click()
+	tb.find(".chain").button("follower.go:89 in acceptLeader").click()
 	tb.find(panel + " [aria-current] samp").wantText("forgets ")
 	tb.find(panel + " .values [data-acting] [data-changed]").wantText("-1")
 	waitCurrentLine(t, tb, "rf.votedFor ← -1")
@@ -69,22 +68,23 @@ func followClearedVote(t *testing.T, tb *tab) {
 	// The keys that the buttons show work in the editor, and none of them is a character.
 	waitTrue(t, tb, "no advertised key to be a character", spreadTimeout,
 		`[...document.querySelectorAll("main kbd")].every(({ textContent }) => textContent.length > 1)`)
-	tb.eval(editorRoot+`.querySelector(".cm-content").focus()`, nil)
+	tb.tabTo(tb.find("code-editor .code"))
 	tb.shortcut(0, "F10", "F10", 121)
 	tb.find(".current-line [aria-live]").wantText("line 89: rf.votedFor = nobody")
 	waitCurrentLine(t, tb, "rf.votedFor = nobody")
-	tb.eval(editorRoot+`.querySelector(".cm-lineNumbers .cm-activeLineGutter")
-		.dispatchEvent(new MouseEvent("mousedown", { bubbles: true }))`, nil)
+	tb.inEditor(".cm-lineNumbers .cm-activeLineGutter").click()
 	tb.find(".current-line").wantText("Line 89 ran ")
 	tb.find(".current-line label").wantText(" in the first ")
 	wantReadable(t, tb, "lab, recording")
 
 	// Clicking a value jumps to its last write. The last write of currentTerm is in an earlier step.
-	tb.eval(`[...document.querySelectorAll("`+panel+` .values tr")]
-		.find((row) => row.firstChild.textContent === "currentTerm")
-		.querySelector("[data-acting] button").click()`, nil)
+	term := tb.find(panel + " .values tr").named("currentTerm")
+	if term.count() == 0 {
+		tb.find(panel).button("Other variables").click()
+	}
+	term.find("[data-acting] button").click()
 	waitCurrentLine(t, tb, "rf.currentTerm = term")
-	waitTrue(t, tb, "no picture of empty logs", spreadTimeout, `!document.querySelector("`+panel+` .log-runs")`)
+	tb.find(panel + " .log-runs").wantCount(0) // the logs are still empty
 	tb.press(kb.Escape)
 }
 
@@ -92,10 +92,10 @@ func followClearedVote(t *testing.T, tb *tab) {
 func seeDeadlock(t *testing.T, tb *tab) {
 	const panel = "#test-BasicAgree2B"
 	tb.eval(`void lab.run("BasicAgree2B", 1)`, nil)
-	tb.find(panel + " .rest").within(labBuildTimeout).wantText("Deadlock Start holds the lock and calls GetState at raft.go:111")
-	tb.find(panel + " .rest").button("raft.go:111").within(labBuildTimeout).click()
-	waitTrue(t, tb, "the line that the diagnosis names", spreadTimeout,
-		editorRoot+`.querySelector(".cm-activeLine").textContent.includes("leads := rf.GetState()")`)
+	tb.find(panel + " .rest").within(labBuildTimeout).
+		wantText("Deadlock Start holds the lock and calls GetState at raft.go:111")
+	tb.find(panel + " .rest").button("raft.go:111").click()
+	tb.waitInEditor(".cm-activeLine", "leads := rf.GetState()")
 	tb.find(".chain summary").click()
 	tb.find(".chain").wantText("waits for the lock that it already holds")
 	tb.find(".chain").wantText("in ticker has 1 goroutine waiting for the lock")

@@ -68,11 +68,20 @@ func (tb *tab) labServer() (labRaft, labState, error) {
 	return *s.Seats[s.Me].Digest.Raft, s, nil
 }
 
+// chooseRunInTabs chooses "Run it in tabs" in the editor's header.
+func (tb *tab) chooseRunInTabs() {
+	tb.t.Helper()
+	if tb.find("[data-debug]").count() > 0 { // the debugger hides the header
+		tb.showTests()
+	}
+	tb.chooseInHeader("More", "Run it in tabs")
+}
+
 // runInTabs presses "Run it in tabs" in the editor, and returns the new tab.
 func (tb *tab) runInTabs() *tab {
 	b := tb.browser
 	b.t.Helper()
-	opened := b.adopt(newTab(b.t, b.pages, func() { tb.find("header").button("Run it in tabs").within(labBuildTimeout).click() }))
+	opened := b.adopt(newTab(b.t, b.pages, tb.chooseRunInTabs))
 	waitFor(b.t, "the Raft to come to the tab", labBuildTimeout, func() error {
 		_, err := opened.labRaft()
 		return err
@@ -141,11 +150,22 @@ func waitLabRoom(t *testing.T, command string, tabs ...*tab) *tab {
 	return leader
 }
 
+// openSeat unfolds the row of a server, and returns it.
+func (tb *tab) openSeat(seat int) locator {
+	tb.t.Helper()
+	tb.front() // a tab builds its list of servers only when it is visible
+	row := tb.find(fmt.Sprintf("lab-seat:nth-child(%d)", seat+1))
+	row.wantVisible()
+	if row.find("[open]").count() == 0 {
+		row.find("summary").click()
+	}
+	return row
+}
+
 // startCommand types a command into the room's console.
 func (tb *tab) startCommand(command string) {
 	tb.browser.t.Helper()
-	tb.front()
-	tb.eval(fmt.Sprintf(`document.querySelector("form input").value = %q; document.querySelector("form button").click()`, command), nil)
+	tb.find("#command").fill(command + "\r")
 }
 
 // On a static site, a Raft from the editor starts in one tab, and two more tabs take over servers. It survives a cut
@@ -168,28 +188,31 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 	full.close()
 
 	leader := waitLabRoom(t, "<b>one</b>", tabs...)
-	leader.front() // a hidden tab draws nothing
-	leader.eval(`document.querySelector(".variables").parentElement.open = true`, nil)
+	leader.button("Variables of each server").click()
 	leader.find(".variables").wantText("currentTerm")
 	wantReadable(t, leader, "lab room")
 	for _, tb := range tabs {
 		tb.startCommand("typed")
-		tb.find(`tabraft-console .item:not([data-kind="waiting"])`).wantText("typed")
+		tb.find(`tabraft-console .item:not([data-kind="waiting"])`).nth(0).wantText("typed")
 	}
 
 	// Buttons in another tab cut the leader's links. The leader applies no new command until the partition heals.
 	state, _ := leader.labState()
 	others := except(tabs, leader)
-	press := fmt.Sprintf(`document.querySelectorAll("lab-seat")[%d].querySelectorAll(".links button").forEach((b) => b.click())`, state.Me)
-	others[0].front() // a tab builds its list of servers only when it is visible
-	others[0].find(".seats").wantText("S2")
-	others[0].eval(press, nil)
+	toggleLinks := func(tb *tab) {
+		t.Helper()
+		links := tb.openSeat(state.Me).find(".links button")
+		for i := range 2 {
+			links.nth(i).click()
+		}
+	}
+	toggleLinks(others[0])
 	waitTrue(t, leader, "both cuts to be known", loadTimeout, "room.state().cuts?.length === 2")
 	waitLabRoom(t, "two", others...)
 	if own, err := leader.labRaft(); err != nil || own.Recent[len(own.Recent)-1].Text == "two" {
 		t.Errorf("the server that was cut off has applied %v, %v", own.Recent, err)
 	}
-	leader.eval(press, nil)
+	toggleLinks(leader)
 	leader = waitLabRoom(t, "three", tabs...)
 
 	state, _ = leader.labState()
@@ -215,7 +238,7 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 	if final.Problem != "" || len(own.Complaints) > 0 || len(own.Recent) < 2 || own.Recent[len(own.Recent)-2].Text != "five" && own.Recent[len(own.Recent)-2].Text != "six" {
 		t.Errorf("problem %q, complaints %q, applied %v", final.Problem, own.Complaints, own.Recent)
 	}
-	leader.find("main").button("Snapshot").within(labBuildTimeout).click()
+	leader.find("main").button("Snapshot").click()
 	leader.find(`tabraft-console .item:last-child:not([data-kind="waiting"])`).wantText("index")
 
 	// A new version of the Raft replaces the old one in all tabs, and begins with an empty log.
@@ -228,8 +251,8 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 			request.send();
 		})`, late), nil)
 	}
-	editor.find("header").button("Run it in tabs").within(labBuildTimeout).click()
-	editor.find(".notice-line").within(labBuildTimeout).wantText("now runs in the tabs of your room")
+	editor.chooseRunInTabs()
+	editor.find(labNotice).within(labBuildTimeout).wantText("now runs in the tabs of your room")
 	leader = waitLabRoom(t, "", tabs...)
 	if own, _ := leader.labRaft(); own.Variables["another"] != "0" {
 		t.Errorf("the new version has the variables %v", own.Variables)
@@ -237,9 +260,9 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 
 	editor.front()
 	editor.writeService()
-	editor.find(".chapters").button("Database").within(labBuildTimeout).click()
+	editor.find(".chapters").button("Database").click()
 	editor.find(".chapters [aria-current]").wantText("Database")
-	editor.find("header").button("Run it in tabs").within(labBuildTimeout).click()
+	editor.chooseRunInTabs()
 	testDatabaseInTabs(t, tabs)
 }
 
@@ -248,7 +271,7 @@ func TestRoomRunsTheLatestCodeAfterABlockedTab(t *testing.T) {
 	t.Parallel()
 	editor := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
 	editor.eval(`void ([window.allowed, window.open] = [window.open, () => null])`, nil)
-	editor.find("header").button("Run it in tabs").within(labBuildTimeout).click()
+	editor.chooseRunInTabs()
 	waitTrue(t, editor, "the first program", labBuildTimeout, `JSON.parse(localStorage["tabraft.lab"]).inTabs`)
 	editor.replaceInFiles(`"type Raft struct {"`, "type Raft struct {\n\tanother int")
 	editor.eval(`void (window.open = allowed)`, nil)
@@ -285,24 +308,23 @@ func testDatabaseInTabs(t *testing.T, tabs []*tab) {
 	ask(others[0], "put x 1", "")
 	ask(leader, "append x 2", "")
 
-	leader.front()
 	own, err := leader.labState()
 	must.Succeed(t, err)
-	row := fmt.Sprintf("lab-seat:nth-child(%d)", own.Me+1)
-	leader.find(row).button("Cut off").within(labBuildTimeout).click()
+	row := leader.openSeat(own.Me)
+	row.button("Cut off").click()
 	leader.find("section.trouble").wantText("is cut off")
 	leader.eval(`void (window.late = room.ask("append x 3"))`, nil)
 	ask(others[0], "append x 4", "")
 	leader.find(`lab-operations [data-state="waiting"]`).wantText("append x 3")
 	wantReadable(t, leader, "lab room with a database")
-	leader.find("section.trouble").button("Heal the network").within(labBuildTimeout).click()
+	leader.find("section.trouble").button("Heal the network").click()
 	if err := leader.evalWithin(labBuildTimeout, "window.late", nil); err != nil {
 		t.Errorf("the client that was cut off: %v", err)
 	}
-	leader.eval(`document.querySelectorAll("lab-seat")[room.state().me].querySelector(".danger").click()`, nil)
+	row.button("Crash").click()
 	ask(others[1], "get x", "1243")
 	// If the server's last report was a leader's, the banner asks for a write before it offers the restart.
-	leader.find(row).button("Restart").within(labBuildTimeout).click()
+	row.button("Restart").click()
 	leader.startCommand("get x")
 	leader.find(answers).within(labBuildTimeout).wantText(`x = "1243"`)
 }
@@ -410,14 +432,14 @@ func TestLabRoomOfFiveInTwoBrowsers(t *testing.T) {
 	panics.front()
 	panics.find("section.trouble").wantText("index out of range")
 	panics.find("section.trouble").wantText("raft.go:")
-	panics.find("section.trouble").button("Restart S").within(labBuildTimeout).click()
+	panics.find("section.trouble").button("Restart S").click()
 	loops.front()
 	if slowest := pageDelay(loops, time.Second); slowest > maxDelay {
 		t.Errorf("the page of the loop did not come to its events for %.0f ms", slowest)
 	}
 	waitLabRoom(t, "two", tabs[:4]...)
 	loops.find("section.trouble").wantText("a loop never ends")
-	loops.find("section.trouble").button("Restart S").within(labBuildTimeout).click()
+	loops.find("section.trouble").button("Restart S").click()
 	waitLabRoom(t, "three", tabs...)
 
 	// The browser with three seats is killed, and takes all three again after a restart.

@@ -23,10 +23,9 @@ func TestShardsInTabs(t *testing.T) {
 	}
 	first.find("section.trouble").within(labBuildTimeout).wantText("Add group 2, which has no shards yet")
 	ask(`room.ask("put x 1")`)
-	first.find("section.trouble").button("Add group 2").within(labBuildTimeout).click()
+	first.find("section.trouble").button("Add group 2").click()
 	first.find(answers).within(labBuildTimeout).wantText("group 2 has joined")
-	waitTrue(t, first, "the console's examples after a command", loadTimeout,
-		`document.querySelector("tabraft-console .examples button").checkVisibility()`)
+	first.find("tabraft-console .examples button").wantVisible() // also after a command
 	first.find("lab-groups [aria-label='Group 2']").wantText("serves 6 shards")
 
 	const keys = `const { keys, now } = room.state().seats[0].digest.raft.database.shards;
@@ -47,7 +46,7 @@ func TestShardsInTabs(t *testing.T) {
 	})()`)
 	first.find(`lab-operations [data-state="waiting"]`).wantText("append")
 	wantReadable(t, first, "shards")
-	first.find("lab-seat:last-child").button("Restart").within(labBuildTimeout).click()
+	first.openSeat(1).button("Restart").click()
 	var value string
 	if err := first.evalWithin(labBuildTimeout, "window.late", &value); err != nil || value != "12" {
 		t.Errorf("the key that has waited is %q, %v", value, err)

@@ -17,7 +17,7 @@ func TestLabOnSmallScreens(t *testing.T) {
 	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
 	for _, size := range [][2]int64{{683, 768}, {960, 1000}} {
 		tb.view(size[0], size[1], "light")
-		tb.find(".gaps").button("1").within(labBuildTimeout).click()
+		tb.find(".gaps").button("1").click()
 		waitTrue(t, tb, fmt.Sprintf("the gap in view in %v", size), spreadTimeout, `(() => {
 			const editor = document.querySelector("code-editor .code").shadowRoot;
 			const { scrollWidth, clientWidth } = editor.querySelector(".cm-scroller");
@@ -41,14 +41,14 @@ func TestLabOnSmallScreens(t *testing.T) {
 	wantInside(t, tb, "lab, read-only", views[0])
 	tb.view(744, 1133, "light")
 	waitTrue(t, tb, "an editor on a small tablet", spreadTimeout, isEditable+" && !"+hasNote)
-	tb.find(".gaps").button("1").within(labBuildTimeout).click()
+	tb.find(".gaps").button("1").click()
 	tb.press("typed")
 	waitTrue(t, tb, "the text in the gap", spreadTimeout, `lab.save().includes("grant := typed")`)
 
 	// This wrong answer passes the first test, whose tick must not be all that is in view.
 	tb.view(683, 768, "light")
 	tb.eval(`lab.files().forEach(({ name, text }) => lab.write(name, text.replace(":= typed", ":= true")))`, nil)
-	tb.find(".start").button("Check gap 1").within(labBuildTimeout).click()
+	tb.find(".start").button("Check gap 1").click()
 	const showsVerdict = `(() => {
 		const summary = document.querySelector(".start .summary"), { width, bottom } = summary.getBoundingClientRect();
 		return summary.textContent.includes("cases fail") && width > 100 && bottom < innerHeight;
@@ -57,13 +57,13 @@ func TestLabOnSmallScreens(t *testing.T) {
 
 	// In a lower window, the verdict is below the edge until a run starts.
 	tb.view(683, 450, "light")
-	tb.eval(editorRoot+`.querySelector(".cm-content").focus({ preventScroll: true }), scrollTo(0, 0)`, nil)
+	tb.inEditor(".cm-activeLine").click()
+	tb.eval(`scrollTo(0, 0)`, nil)
 	waitTrue(t, tb, "the verdict out of view", spreadTimeout, "!"+showsVerdict)
 	tb.shortcut(ctrl, "Enter", "Enter", 13)
 	waitTrue(t, tb, "the verdict after Ctrl-Enter", labBuildTimeout, showsVerdict)
 
-	tb.labEnter("Runs of each test for Many seeds", 1000)
-	tb.eval(`document.querySelector(".many .actions button").click()`, nil)
+	tb.repeatTests("Repeat part A", 1000)
 	tb.find(".start").button("Stop").click()
-	waitTrue(t, tb, "the focus to move from Stop to Run", labBuildTimeout, `document.activeElement.matches(".start .run")`)
+	tb.find(".start .run").within(labBuildTimeout).wantFocus()
 }

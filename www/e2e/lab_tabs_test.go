@@ -18,6 +18,9 @@ const storedWork = `new Promise((resolve) => {
 	};
 })`
 
+// labNotice is the line in which the lab reports what has just happened.
+const labNotice = ".notice-line:not(.from-link, .loss)"
+
 // openLab opens the lab, and waits for the student's files.
 func (b *browser) openLab(site string) *tab {
 	tb := b.open(site + "lab/")
@@ -72,8 +75,8 @@ func TestLabInTwoTabs(t *testing.T) {
 		t.Errorf("a test in the first tab %s when the student came back from a tab with the same text (%v)", verdict, err)
 	}
 
-	one.find(".files").button("apply.go").within(labBuildTimeout).click()
-	two.find(".files").button("log.go").within(labBuildTimeout).click()
+	one.openFile("apply.go")
+	two.openFile("log.go")
 	two.writeWord("second")
 	// When a test finishes, its tab does not overwrite the stored text with its older copy.
 	one.evalWithin(labBuildTimeout, `lab.run("InitialElection2A", 1).then(() => 0)`, nil)
@@ -93,7 +96,7 @@ func TestLabInTwoTabs(t *testing.T) {
 	one.writeFiles("", map[string]string{"word.go": "package raft // fourth\n", "one.go": "package raft // one\n"})
 	one.eval(`window.released = true`, nil)
 	for _, tb := range []*tab{one, two} {
-		tb.find(".notice-line").wantText("Two tabs changed word.go at once")
+		tb.find(labNotice).wantText("Two tabs changed word.go at once")
 		tb.waitWord("one")
 		tb.waitWord("two")
 		tb.waitVersion("from another tab")
@@ -131,7 +134,7 @@ func TestLabInTwoTabs(t *testing.T) {
 			return [document.querySelector(".files [aria-selected=true]").textContent, line.textContent, shown.id].join();
 		})()`
 		one.writeWord("in the tab of the last change")
-		one.selectTest("ReElection")
+		one.selectTest("ReElection2A")
 		one.find("code-editor .code").click()
 		var was string
 		one.eval(place, &was)
@@ -150,10 +153,10 @@ func TestLabInTwoTabs(t *testing.T) {
 			opening.onsuccess = () => { opening.result.close(); resolve(); };
 		})`, nil)
 		one.eval(`lab.write("word.go", "package raft // too old\n")`, nil)
-		one.find(".notice-line").wantText("Use a newer tabraft: reload the page")
+		one.find(labNotice).wantText("Use a newer tabraft: reload the page")
 		one.reload()
 		one.waitLab()
-		one.find(".notice-line").wantText("Use a newer tabraft: reload the page")
+		one.find(labNotice).wantText("Use a newer tabraft: reload the page")
 		one.waitWord("too old") // the tab keeps the text for the newer page
 	})
 	t.Run("the site's data is cleared", func(t *testing.T) {
@@ -187,7 +190,7 @@ func TestServiceThatAnOlderPageSetAsideIsRestored(t *testing.T) {
 	})`, nil)
 	tb.reload()
 	tb.waitLab()
-	tb.find(".chapters").button("Database").within(labBuildTimeout).click()
+	tb.find(".chapters").button("Database").click()
 	tb.waitWord("solved")
 	tb.waitWord("current")
 	tb.waitVersion("before shards, with 5 gaps")
@@ -197,16 +200,14 @@ func TestEditorAtAnEmptyGapOfTheDatabase(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
-	tb.find(".chapters").button("Database").within(labBuildTimeout).click()
+	tb.find(".chapters").button("Database").click()
 	tb.find("dialog[open]").wantText("Go to the code")
-	tb.find("dialog[open]").button("Go to the code").within(labBuildTimeout).click()
+	tb.find("dialog[open]").button("Go to the code").click()
 	tb.find(".path .warning").wantText("your Raft has 9 unsolved gaps")
-	waitFor(t, "the editor to have the focus", loadTimeout, func() error {
-		return tb.tryEval(`if (!document.activeElement.matches(".code")) throw new Error("it has not")`, nil)
-	})
+	tb.find("code-editor .code").wantFocus()
 	tb.press("// typed")
 	tb.waitWord("typed")
-	tb.find(".files [aria-selected=true]").named("").click() // unfolds the other files
+	tb.find(".files [aria-selected=true]").click() // unfolds the other files
 	var got struct {
 		Indented bool
 		Tabs     string

@@ -36,25 +36,17 @@ func TestLabPage(t *testing.T) {
 		other.close()
 	})
 	t.Run("many seeds", func(t *testing.T) {
-		tb.labEnter("Runs of each test for Many seeds", 6)
-		tb.selectTest("BasicAgree")
-		tb.find("section.controls").button("Repeat BasicAgree").within(labBuildTimeout).click()
-		waitFor(t, "six runs", labRunTimeout, func() error {
-			r, err := tb.labRow("BasicAgree2B")
-			if err == nil && r.Rate != "6 of 6 passed" {
-				err = fmt.Errorf("it says %q", r.Rate)
-			}
-			return err
-		})
+		tb.selectTest("BasicAgree2B")
+		tb.repeatTests("Repeat BasicAgree", 6)
+		tb.find("#test-BasicAgree2B .rate").named("6 of 6 passed").within(labRunTimeout).wantVisible()
 	})
 
 	t.Run("thousands of runs, stopped", func(t *testing.T) {
-		tb.labEnter("Runs of each test for Many seeds", 200)
-		tb.find("section.controls").button("Repeat all parts").within(labBuildTimeout).click()
+		tb.repeatTests("Repeat all parts", 200)
 		if slowest := pageDelay(tb, time.Second); slowest > maxDelay {
 			t.Errorf("the page did not come to its events for %.0f ms", slowest)
 		}
-		tb.find("section.controls").button("Stop").within(labBuildTimeout).click()
+		tb.find("section.controls").button("Stop").click()
 		waitTrue(t, tb, "the runs to stop", spreadTimeout,
 			`!document.querySelector('[data-state="running"], [data-state="waiting"]')`)
 	})
@@ -70,7 +62,7 @@ func TestLabPage(t *testing.T) {
 			`document.querySelector(".summary").textContent.startsWith("1 of 1 test passed")`)
 		tb.find(panel + " .course").wantText("Lab check")
 		wantReadable(t, tb, "lab, two results")
-		tb.find(panel).button("← All tests").within(labBuildTimeout).click()
+		tb.find(panel).button("← All tests").click()
 		tb.find(panel + " .course").wantText("Passes")
 	})
 	t.Run("the debugger", func(t *testing.T) {
@@ -122,7 +114,8 @@ func TestLabPage(t *testing.T) {
 		s.write("say.go", "package textbook\n\nimport \"fmt\"\n\nfunc say(i int) { fmt.Printf(\"line %0200d\\n\", i) }\n")
 		s.patch("election.go", "rf.role = Candidate\n", "rf.role = Candidate\n\tfor i := range 20_000 {\n\t\tsay(i)\n\t}\n\tfor rf.me >= 0 {\n\t}\n")
 		at = tb.waitBuilt(at)
-		tb.find("section.controls").button("Run all parts").within(labBuildTimeout).click()
+		tb.showTests()
+		tb.find("section.controls").button("Run all parts").click()
 		slowest := pageDelay(tb, 3*time.Second)
 		r := tb.waitLabTest("InitialElection2A")
 		if r.State != "failed" || !contains(r.Line, " s without waiting") || !contains(r.Line, "election.go:") {
@@ -137,6 +130,7 @@ func TestLabPage(t *testing.T) {
 		if slowest > maxDelay {
 			t.Errorf("the page did not come to its events for %.0f ms", slowest)
 		}
+		tb.showTests()
 		tb.find("section.controls").wantText("2 runs in a row ended in a busy loop")
 	})
 	t.Run("allocates without bound", func(t *testing.T) {
@@ -160,29 +154,34 @@ func TestLabPage(t *testing.T) {
 func debugFailure(t *testing.T, tb *tab) {
 	defer tb.close()
 	const (
-		panel    = "#test-Figure8Unreliable2C"
-		fault    = panel + " .text[data-tag=fault]"
-		allSteps = `document.querySelector("` + panel + ` .popover input").click()`
+		panel = "#test-Figure8Unreliable2C"
+		fault = panel + " .text[data-tag=fault]"
 		// inView is true if the headline and the fault are visible and not covered.
 		inView = `["` + panel + ` h3", "` + fault + `"].every((selector) => {
 			const element = document.querySelector(selector), { left, top, bottom } = element.getBoundingClientRect();
 			return [top + 2, bottom - 2].every((y) => element.contains(document.elementFromPoint(left + 2, y)));
 		})`
 	)
+	toggleAllSteps := func() {
+		t.Helper()
+		tb.find(panel).button("More").click()
+		tb.find(panel).field("All steps").click()
+		tb.press(kb.Escape) // closes the menu
+	}
 	tb.view(1366, 768, "light")
 	tb.find(fault).within(labBuildTimeout).wantText("becomes leader")
 	tb.eval(`document.querySelector(".notice-line").hidden = true`, nil) // only a served folder has this notice
 	wantCalmDebugger(t, tb)
 	waitTrue(t, tb, "the fault to be in view", spreadTimeout, inView)
-	tb.find(panel + " .log-runs").button("S0").within(labBuildTimeout).click() // the name of a log leads to its last change
+	tb.find(panel + " .log-runs").button("S0").click() // the name of a log leads to its last change
 	waitCurrentLine(t, tb, "rf.log")
-	tb.eval(allSteps, nil)
+	toggleAllSteps()
 	tb.eval(`document.querySelector("`+panel+` .trace").scrollTop = 0`, nil)
 	waitTrue(t, tb, "the fault to be out of view", spreadTimeout, "!"+inView)
 	tb.press("f")
 	waitTrue(t, tb, "the way back to the fault", spreadTimeout, inView)
 	tb.find(panel + " .message").wantText("The decisive message")
-	tb.eval(allSteps, nil)
+	toggleAllSteps()
 	tb.press("w")
 	waitTrue(t, tb, "the answer to What if", labRunTimeout,
 		`/^(Still fails|Now passes) /.test(document.querySelector("`+panel+` h3").textContent)`)
@@ -200,8 +199,8 @@ func debugFailure(t *testing.T, tb *tab) {
 
 // wholeSuite runs all tests once.
 func wholeSuite(t *testing.T, tb *tab) {
-	tb.labEnter("First seed", 7) // a fixed seed makes this test deterministic
-	tb.find("section.controls").button("All 28").within(labBuildTimeout).click()
+	tb.setSeed(7) // a fixed seed makes this test deterministic
+	tb.find("section.controls").button("All 28").click()
 	begun := time.Now()
 	slowest := pageDelay(tb, 3*time.Second)
 	text := tb.find("section.controls").within(4 * time.Minute).wantText("of 28 tests passed.")

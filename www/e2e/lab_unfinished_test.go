@@ -33,7 +33,7 @@ func TestLabHelpsWithAnUnfinishedRaft(t *testing.T) {
 	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
 
 	tb.dropPath(t.TempDir())
-	tb.find(".notice-line").wantText("cannot be opened: it has no Go files. Choose")
+	tb.find(labNotice).wantText("cannot be opened: it has no Go files. Choose")
 	files := map[string]string{"debug.log": "not Go", ".git/old.go": "package old"}
 	for name, text := range goFiles(t, "../../raft/lab/textbook") {
 		files[name] = strings.Replace(text, "package textbook", "package raft", 1)
@@ -44,9 +44,9 @@ func TestLabHelpsWithAnUnfinishedRaft(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "myraft")
 	must.Succeed(t, toolchain.WriteFiles(folder, files))
 	tb.dropPath(folder)
-	tb.find(".notice-line").wantText("This is myraft.")
-	tb.find(".notice-line").button("Dismiss").within(labBuildTimeout).click()
-	waitTrue(t, tb, "the notice to go", loadTimeout, `document.querySelector(".notice-line").hidden`)
+	tb.find(labNotice).wantText("This is myraft.")
+	tb.find(labNotice).button("Dismiss").click()
+	tb.find(labNotice).wantCount(0)
 
 	const test, panel = "BasicAgree2B", "#test-BasicAgree2B"
 	must.Succeed(t, tb.evalWithin(labBuildTimeout, `lab.run("`+test+`", 3000002).then(() => 0)`, nil))
@@ -57,16 +57,14 @@ func TestLabHelpsWithAnUnfinishedRaft(t *testing.T) {
 		`((text) => !/Start here|Go to .*line|Delays/.test(text) || text)(document.querySelector("main").innerText)`)
 
 	tb.printedOutput(test, "50,000 lines. 10,000 earlier lines are omitted. The page keeps the last 50,000")
-	tb.eval(`document.querySelector("`+panel+` .output input").focus()`, nil)
-	tb.press("LAST")
+	tb.find(panel).field("Filter the printed lines").fill("LAST")
 	if output := tb.printedOutput(test, "3 of 50,000 lines"); strings.Count(output, "the last line\n") != 3 {
 		t.Errorf("the filtered output is %.200q", output)
 	}
 	wantReadable(t, tb, "lab, unfinished Raft")
 
-	tb.find(panel + " .course").button("step 6 of part B").within(labBuildTimeout).click()
-	waitTrue(t, tb, "the step to have the focus", loadTimeout,
-		`document.activeElement.matches(".task [aria-current]") && document.activeElement.textContent.includes("applyCh")`)
+	tb.find(panel + " .course").button("step 6 of part B").click()
+	tb.find(".task [aria-current]").having("applyCh").wantFocus()
 	waitTrue(t, tb, "links to the figure and to a lesson", loadTimeout,
 		`["raft.pdf#page=4", "learn/#lesson=2"].every((end) => document.querySelector('.task a[href$="' + end + '"]'))`)
 
@@ -74,7 +72,7 @@ func TestLabHelpsWithAnUnfinishedRaft(t *testing.T) {
 	tb.eval(`lab.write("apply.go", "package raft\n")`, nil)
 	tb.waitVersion("as you left it (part B: 0 passed, 1 failed)")
 	tb.fileMenu("Earlier versions")
-	tb.find("dialog.versions").button("Restore").within(labBuildTimeout).click()
+	tb.find("dialog.versions li").nth(0).button("Restore").click()
 	waitTrue(t, tb, "yesterday's code", loadTimeout, `lab.save() === yesterday`)
 }
 
@@ -86,7 +84,7 @@ func TestPageNamesAnEmptyMethodOfAService(t *testing.T) {
 	const head = "PutAppend(key, value, op string) {"
 	tb.writeFiles("kvraft/", goFiles(t, "../../raft/lab/service/kvraft"), "tabraft/raft/lab/textbook", "myraft",
 		head, head+"\n}\n\nfunc (ck *Clerk) unused(key, value, op string) {")
-	tb.find(".chapters").button("Database").within(labBuildTimeout).click()
+	tb.find(".chapters").button("Database").click()
 	must.Succeed(t, tb.evalWithin(labBuildTimeout, `lab.run("Basic4A", 3000003).then(() => 0)`, nil))
 	note := tb.find("#test-Basic4A .course").within(labBuildTimeout).wantText("was called, and it only returns")
 	if !strings.Contains(note, "(*Clerk).PutAppend at client.go:") {

@@ -1,9 +1,11 @@
 package e2e
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"tabraft/raft/testkit/must"
@@ -15,8 +17,7 @@ import (
 // fileMenu runs an item of the lab's File menu.
 func (tb *tab) fileMenu(item string) {
 	tb.t.Helper()
-	tb.find(".file-menu").button("File").within(labBuildTimeout).click()
-	tb.find("[role=menu]").button(item).within(labBuildTimeout).click()
+	tb.chooseInHeader("File", item)
 }
 
 // waitVersion waits until the list of earlier versions has the given words.
@@ -24,10 +25,13 @@ func (tb *tab) waitVersion(words string) {
 	tb.t.Helper()
 	waitFor(tb.t, "the version "+words, loadTimeout, func() error {
 		tb.fileMenu("Earlier versions")
-		return tb.tryEval(fmt.Sprintf(`((dialog) => {
-			dialog.close();
-			if (!dialog.textContent.includes(%q)) throw new Error(dialog.textContent);
-		})(document.querySelector("dialog.versions[open]"))`, words), nil)
+		dialog := tb.find("dialog.versions")
+		text := dialog.text()
+		dialog.button("Close").click()
+		if !strings.Contains(text, words) {
+			return errors.New(text)
+		}
+		return nil
 	})
 }
 
@@ -72,7 +76,7 @@ func TestReplacingTheRaftKeepsTheServices(t *testing.T) {
 		func() { tb.leaveBy(`location.assign(link)`) },
 		func() {
 			tb.fileMenu("Earlier versions")
-			tb.find("dialog.versions li:last-child").button("Restore").within(labBuildTimeout).click()
+			tb.find("dialog.versions li:last-child").button("Restore").click()
 		},
 	} {
 		tb.eval(`lab.write("old.go", "package raft\n")`, nil)
@@ -83,7 +87,7 @@ func TestReplacingTheRaftKeepsTheServices(t *testing.T) {
 		if kept != 2 {
 			t.Fatalf("replacement %d has kept %d of 2 services", i, kept)
 		}
-		tb.find(".notice-line").wantText("kvraft/ and shardkv1/ were kept")
+		tb.find(labNotice).wantText("kvraft/ and shardkv1/ were kept")
 		tb.find(".chapters [aria-current]").wantText("Raft")
 	}
 }
@@ -104,12 +108,13 @@ func TestLabFromTheSkeleton(t *testing.T) {
 	wantReadable(t, tb, "lab, skeleton")
 
 	const width = `document.querySelector(".write").offsetWidth`
-	tb.eval(`window.before = `+width+`, document.querySelector(".divider").focus()`, nil)
+	tb.eval(`window.before = `+width, nil)
+	tb.tabTo(tb.find(".divider"))
 	tb.shortcut(0, "ArrowLeft", "ArrowLeft", 37)
 	waitTrue(t, tb, "the divider to move", loadTimeout, width+` < before`)
 
 	// Only Enter runs an item of the menu, here its first.
-	tb.eval(`document.querySelector(".file-menu > button").focus()`, nil)
+	tb.tabTo(tb.find(".file-menu").button("File"))
 	for _, key := range []string{"a", "End", "ArrowDown", "t", "End", "Home"} {
 		tb.shortcut(0, key, key, 0)
 	}
@@ -137,7 +142,7 @@ func TestLabFromTheSkeleton(t *testing.T) {
 	dropped := filepath.Join(t.TempDir(), "extra.go")
 	must.Succeed(t, os.WriteFile(dropped, []byte("package raft\n\nfunc dropped() {}\n"), 0o600))
 	tb.dropPath(dropped)
-	tb.find(".notice-line").wantText("Imported extra.go.")
+	tb.find(labNotice).wantText("Imported extra.go.")
 	tb.waitFiles(skeleton + " extra.go")
 	waitTrue(t, tb, "one copy of the dropped text", loadTimeout, `lab.save().split("dropped()").length === 2`)
 	revertBreakingChange(t, tb)
@@ -148,8 +153,8 @@ func revertBreakingChange(t *testing.T, tb *tab) {
 	delete(textbook, "persister.go")
 	tb.writeFiles("", map[string]string{"util.go": editedHeader})
 	tb.writeFiles("", textbook, "package textbook", "package raft")
-	tb.labEnter("First seed", 1)
-	tb.find(".controls").button("Run part A").within(labBuildTimeout).click()
+	tb.setSeed(1)
+	tb.find(".controls").button("Run part A").click()
 	tb.find(".summary").within(labBuildTimeout).wantText("3 of 3 tests passed.")
 	tb.waitVersion("when part A passed")
 
@@ -157,11 +162,16 @@ func revertBreakingChange(t *testing.T, tb *tab) {
 	tb.writeFiles("", textbook, "package textbook", "package raft", `"Raft.RequestVote"`, `"Raft.Vote"`)
 	tb.eval(`lab.write("later.go", "package raft\n")`, nil)
 	must.Succeed(t, tb.evalWithin(labBuildTimeout, `lab.run("InitialElection2A", 1).then(() => 0)`, nil))
-	tb.find(".since-passed:not([hidden])").wantText("Part A passed on")
-	tb.find(".since-passed").button("Show the changes").within(labBuildTimeout).click()
+	tb.find(".since-passed").wantText("Part A passed on")
+	tb.find(".since-passed").button("Show the changes").click()
 	tb.find("dialog.changes").wantText("later.go (new)")
-	waitTrue(t, tb, "the first change to be reverted", loadTimeout, `(() => {
-		document.querySelector("dialog.changes > div").shadowRoot.querySelector("button")?.click();
-		return lab.save() === passed + "-- later.go --\npackage raft\n";
-	})()`)
+	revertFirstChange(tb)
+	waitTrue(t, tb, "the first change to be reverted", loadTimeout,
+		`lab.save() === passed + "-- later.go --\npackage raft\n"`)
+}
+
+// revertFirstChange presses the first button in the dialog that compares two versions.
+func revertFirstChange(tb *tab) {
+	tb.t.Helper()
+	tb.find("dialog.changes > div").button("Revert this change").nth(0).click()
 }

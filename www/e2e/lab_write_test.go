@@ -25,7 +25,6 @@ func TestFirstGapInThePage(t *testing.T) {
 	origin, _, _ := strings.Cut(site, "/class/")
 	b.quota(origin, 4*smallQuota) // replaced data counts against the quota for a while
 	tb := b.openLab(site)
-	tb.labEnter("First seed", 1)
 	tb.eval(`(() => {
 		const state = document.querySelector(".build");
 		window.said = [];
@@ -33,6 +32,7 @@ func TestFirstGapInThePage(t *testing.T) {
 	})()`, nil)
 	// An answer with only half of the voting rule passes the test, but fails some of the cases shown beside the code.
 	tb.press("args.Term == rf.currentTerm && rf.votedFor == nobody // h")
+	tb.setSeed(1)
 	tb.pressCtrlEnter()
 	var hall bool
 	tb.eval(`document.documentElement.hasAttribute("data-hall")`, &hall)
@@ -61,10 +61,8 @@ func TestFirstGapInThePage(t *testing.T) {
 	tb.waitGaps("✓ When to vote, 2 A new term")
 	// The tests of later gaps do not run until the student reaches them.
 	tb.find(".summary").wantText("1 of 1 test passed. 2 more come with later gaps.")
-	waitFor(t, "the way to the next gap", labRunTimeout, func() error {
-		return tb.tryEval(`if (document.querySelector("button.next").hidden) throw new Error("there is none"); document.querySelector("button.next").click()`, nil)
-	})
-	tb.find(".files").button("election.go").within(labBuildTimeout).click()
+	tb.find("lab-tests").button("Next: gap 2").within(labRunTimeout).click()
+	tb.openFile("election.go")
 	tb.waitInEditor(".cm-line", "// GAP 1: When to vote…") // the instructions of a solved gap are folded
 	tb.pressCtrlEnter()
 	if r := tb.waitLabTest("ReElection2A"); r.State != "failed" ||
@@ -101,8 +99,10 @@ func TestFirstGapInThePage(t *testing.T) {
 	tb.waitGaps("✓ When to vote, ✓ A new term, ✓ Count the votes, 4 Commit")
 	// The link of a test contains the files, the test and the seed.
 	tb.keepCopiesIn("window.copied")
-	tb.find("#test-ManyElections2A").button("Copy link").within(labBuildTimeout).click()
-	tb.find(".notice-line").wantText("The link is copied")
+	tb.selectTest("ManyElections2A")
+	tb.find("#test-ManyElections2A").button("More").click()
+	tb.find("#test-ManyElections2A").button("Copy link").click()
+	tb.find(labNotice).wantText("The link is copied")
 	var held string
 	tb.eval(`(async () => {
 		const asked = new URLSearchParams(new URL(copied).hash.slice(1)), work = atob(asked.get("work").replaceAll("-", "+").replaceAll("_", "/"));
@@ -186,9 +186,9 @@ func fullDisk(t *testing.T, tb *tab) {
 		const digits = Array.from({ length: 1_800_000 }, () => Math.random().toString(36)[2]).join("");
 		lab.write("large.go", "package raft // " + digits);
 	})()`, nil)
-	tb.find(".notice-line").wantText("Choose “Save as a file” in the menu before you leave")
+	tb.find(labNotice).wantText("Choose “Save as a file” in the menu before you leave")
 	tb.eval(`filling = false; filled.then(() => { indexedDB.deleteDatabase("others"); })`, nil)
-	waitTrue(t, tb, "the work to be kept again", loadTimeout, `document.querySelector(".notice-line").hidden`)
+	tb.find(labNotice).wantCount(0)
 }
 
 // bringCheckout drops an archive of a course checkout, which also contains an earlier attempt, onto the page. Then it
@@ -203,7 +203,7 @@ func bringCheckout(t *testing.T, tb *tab) {
 		"6.5840/src/raft/old.go":         "// +build ignore\n\n" + raft,
 		"6.5840/src/raft/color_linux.go": color, "6.5840/src/raft/color_darwin.go": color,
 	}.Zip(t))
-	tb.find(".notice-line").wantText("This is homework.zip. Your previous work is under File")
+	tb.find(labNotice).wantText("This is homework.zip. Your previous work is under File")
 	tb.find(".files [aria-selected=true]").wantText("raft.go")
 	var found string
 	must.Succeed(t, tb.evalWithin(labBuildTimeout, `lab.build().then((problems) =>
@@ -212,7 +212,7 @@ func bringCheckout(t *testing.T, tb *tab) {
 		t.Errorf("the page has %s", found)
 	}
 	tb.fileMenu("Earlier versions")
-	tb.find("dialog.versions").button("Restore").within(labBuildTimeout).click()
+	tb.find("dialog.versions li").nth(0).button("Restore").click()
 	waitTrue(t, tb, "the earlier version", loadTimeout, "lab.save() === before")
 }
 
@@ -220,24 +220,25 @@ func bringCheckout(t *testing.T, tb *tab) {
 func findBug(t *testing.T, tb *tab) {
 	t.Helper()
 	tb.find(".panel").wantText("Run 1 of 10")
+	var answer struct{ Rule, Line string }
 	tb.eval(`(async () => {
 		const [{ finding, code }] = await (await fetch(document.querySelector("meta[name=bugs]").content)).json();
-		const press = (selector, text) => [...document.querySelectorAll(selector + " button")].find((button) => button.textContent === text).click();
-		for (const step of document.querySelectorAll(".trace [role=option]:not(.fold)")) {
-			if (!document.querySelector(".selected")) break; // found
-			step.click();
-			press(".selected", "This step is wrong");
-		}
-		press(".choices", finding.sentence);
-		press(".code", code.lines[code.from]);
-	})()`, nil)
+		return { rule: finding.sentence, line: code.lines[code.from].trim() };
+	})()`, &answer)
+	steps, submit := tb.find(".trace [role=option]:not(.fold)"), tb.button("This step is wrong")
+	for i := 0; submit.count() > 0; i++ {
+		steps.nth(i).click()
+		submit.click()
+	}
+	tb.find(".choices").button(answer.Rule).click()
+	tb.find(".code").button(answer.Line).click()
 	tb.find(".panel").wantText("What the author thought")
 	tb.find("nav [data-done]").wantText("1")
 
 	// Switch to the other kind of exercise, which explains each answer immediately.
 	tb.find(".segments a:not([aria-current])").click()
 	tb.find(".panel").wantText("of the reference Raft")
-	tb.eval(`document.querySelector(".choices button").click()`, nil)
+	tb.find(".choices button").nth(0).click()
 	tb.find(".choices [data-right=true]").wantText("✓")
 }
 

@@ -80,17 +80,18 @@ func TestLayout(t *testing.T) {
 	tb.front()
 	look := func(state string) { wantReadable(t, tb, state) }
 	look("three servers")
-	tb.find("cluster-ring .server .disc").click() // opens the server's panel, which must not cover the teaching tools
+	tb.find("cluster-ring .server .disc").nth(0).click() // opens the server's panel, which must not cover the teaching tools
 	tb.find("tabraft-details").wantText("term")
-	tb.eval(`document.querySelector("tabraft-teaching").toggle()`, nil)
-	waitTrue(t, tb, "the tools", spreadTimeout, `document.querySelector("tabraft-teaching").checkVisibility()`)
+	tb.find("tabraft-room").button("More").click()
+	tb.button("Teaching tools").click()
+	tb.find("tabraft-teaching").wantVisible()
 	look("teach")
-	tb.eval(`document.querySelector("tabraft-teaching").toggle()`, nil)
-	tb.eval(`[...document.querySelectorAll("tabraft-room button")].find((b) => b.textContent === "Invite").click()`, nil)
-	tb.eval(`document.querySelector("tabraft-invite details").open = true`, nil)
+	tb.find("tabraft-teaching").button("Close").click()
+	tb.find("tabraft-room").button("Invite").click()
+	tb.find("tabraft-invite").button("Did the link reach the wrong people?").click()
 	tb.find("tabraft-invite details").wantText("will stop working")
 	look("invite")
-	tb.eval(`document.querySelector("tabraft-invite dialog").close()`, nil)
+	tb.find("tabraft-invite").button("Close").click()
 	tabs[0].close()
 	tabs[1].close()
 	tb.find(notice).wantText("1 of 3 servers")
@@ -116,8 +117,8 @@ func TestLayout(t *testing.T) {
 			t.Errorf("%s is a member of the new cluster", s.ID)
 		}
 	}
-	tb.front()
-	tb.eval(`document.querySelector("tabraft-anew").askRestore()`, nil)
+	tb.find("cluster-ring .server").having(tb.state().Name).find(".disc").click()
+	tb.find("tabraft-details").button("Restore…").click()
 	tb.find("tabraft-anew dialog button.danger").click()
 	tb.find("tabraft-anew .note:not([hidden])").wantText("An archive was restored")
 	look("restored archive")
@@ -170,13 +171,14 @@ func TestPagesAreReadable(t *testing.T) {
 		{"join/", "main form"},
 	} {
 		tb := b.open(s.url + page.address)
-		waitTrue(t, tb, page.address, stageTimeout, fmt.Sprintf("document.querySelector(%q) !== null", page.ready))
+		tb.find(page.ready).wantVisible()
 		if page.address == "learn/#lesson=12" { // check this lesson in its completed state
 			tb.eval(`stage.pause(); document.querySelector(".end").hidden = false`, nil)
 		}
 		wantReadable(t, tb, strings.Trim(strings.ReplaceAll("page "+page.address, "/", " "), " "))
 		if page.address == "docs/" {
-			tb.eval(advancedProgress+`; document.querySelector("tabraft-header .my-progress").click()`, nil)
+			tb.eval(advancedProgress, nil)
+			tb.find("tabraft-header .my-progress").click()
 			wantReadable(t, tb, "my progress")
 		}
 		tb.close()

@@ -31,6 +31,7 @@ type locator struct {
 type step struct {
 	CSS   string `json:"css,omitempty"`
 	Name  string `json:"name,omitempty"`
+	Words string `json:"words,omitempty"`
 	Index int    `json:"index"`
 }
 
@@ -41,6 +42,7 @@ type point struct{ X, Y float64 }
 type located struct {
 	Problem  string
 	IsHidden bool
+	HasFocus bool
 	Count    int
 	Text     string
 	At       point
@@ -68,6 +70,9 @@ func (l locator) find(css string) locator { return l.then(step{CSS: css}) }
 // named keeps the elements whose text or label is name or, if there is none, begins with it.
 func (l locator) named(name string) locator { return l.then(step{Name: name}) }
 
+// having keeps the elements whose text contains some words. Case matters.
+func (l locator) having(words string) locator { return l.then(step{Words: words}) }
+
 // nth keeps one of several matches. The first has the index 0, and the last -1.
 func (l locator) nth(index int) locator { return l.then(step{Index: index}) }
 
@@ -93,6 +98,8 @@ func (l locator) String() string {
 			parts = append(parts, s.CSS)
 		case s.Name != "":
 			parts = append(parts, fmt.Sprintf("named %q", s.Name))
+		case s.Words != "":
+			parts = append(parts, fmt.Sprintf("having %q", s.Words))
 		default:
 			parts = append(parts, fmt.Sprintf("number %d", s.Index))
 		}
@@ -132,6 +139,24 @@ func (l locator) wantText(words string) (text string) {
 		return err
 	})
 	return text
+}
+
+// wantVisible waits until at least one element matches.
+func (l locator) wantVisible() {
+	l.page.t.Helper()
+	l.nth(0).wantCount(1)
+}
+
+// wantFocus waits until the element has the keyboard's focus.
+func (l locator) wantFocus() {
+	l.page.t.Helper()
+	waitFor(l.page.t, fmt.Sprintf("the focus in %v", l), l.limit, func() error {
+		found, err := l.look("read")
+		if err == nil && !found.HasFocus {
+			err = errors.New("it is elsewhere")
+		}
+		return err
+	})
 }
 
 // count returns how many elements match now.
@@ -192,4 +217,12 @@ func (l locator) fill(text string) {
 	l.click()
 	l.page.tab.pressWithControl("a")
 	l.page.tab.press(text)
+}
+
+// choose opens a drop-down list, and chooses the option whose text begins with name by typing it.
+func (l locator) choose(name string) {
+	l.page.t.Helper()
+	l.click()
+	l.page.tab.press(name + "\r")
+	l.wantText(name)
 }

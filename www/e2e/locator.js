@@ -1,8 +1,9 @@
 // Finds an element for locator.go, as a person would: by what is visible.
 //
-// Each of the steps narrows the search: `css` selects within the elements so far, `name` keeps those whose text or
-// label begins with it, and `index` keeps one, counted from the end if it is negative. The result has a `problem`
-// unless exactly one element is left and the purpose is met.
+// Each of the steps narrows the search: `css` selects within the elements so far, or within their shadow roots; `name`
+// keeps those whose text or label begins with it; `words` keeps those whose text contains it; and `index` keeps one,
+// counted from the end if it is negative. The result has a `problem` unless exactly one element is left and the purpose
+// is met.
 /* exported locate */
 async function locate(steps, purpose) {
   const isVisible = (element) =>
@@ -15,8 +16,22 @@ async function locate(steps, purpose) {
       .map((name) => name.trim());
   const describe = (element) => element?.outerHTML.slice(0, 200) ?? "nothing";
 
-  function narrow(elements, { css, name, index }) {
-    if (css) return [...new Set(elements.flatMap((parent) => [...parent.querySelectorAll(css)]))].filter(isVisible);
+  const select = (parent, css) => [...(parent.shadowRoot ?? parent).querySelectorAll(css)];
+  const textOf = (element) => element.selectedOptions?.[0]?.text ?? element.innerText ?? element.textContent;
+
+  /** Is like Node.contains, but also looks into shadow roots. */
+  function encloses(outer, inner) {
+    return Boolean(inner) && (outer.contains(inner) || encloses(outer, inner.getRootNode().host));
+  }
+
+  function elementAt(x, y) {
+    const element = document.elementFromPoint(x, y);
+    return element?.shadowRoot?.elementFromPoint(x, y) ?? element;
+  }
+
+  function narrow(elements, { css, name, words, index }) {
+    if (css) return [...new Set(elements.flatMap((parent) => select(parent, css)))].filter(isVisible);
+    if (words) return elements.filter((element) => element.textContent.includes(words));
     if (!name) return [elements.at(index)].filter(Boolean);
     const exact = elements.filter((element) => namesOf(element).includes(name));
     return exact.length > 0 ? exact : elements.filter((element) => namesOf(element).some((n) => n.startsWith(name)));
@@ -25,7 +40,7 @@ async function locate(steps, purpose) {
   function findAll() {
     const all = steps.reduce(narrow, [document]);
     const modal = document.querySelector("dialog:modal");
-    return purpose === "click" && modal ? all.filter((element) => modal.contains(element)) : all;
+    return purpose === "click" && modal ? all.filter((element) => encloses(modal, element)) : all;
   }
 
   /** Returns a point at which a click reaches the element, also if something covers its middle. */
@@ -39,21 +54,22 @@ async function locate(steps, purpose) {
     ]) {
       for (const box of element.getClientRects()) {
         const at = { x: Math.round(box.x + box.width * right), y: Math.round(box.y + box.height * down) };
-        if (isPartOf(element, document.elementFromPoint(at.x, at.y))) return at;
+        if (isPartOf(element, elementAt(at.x, at.y))) return at;
       }
     }
     return null;
   }
 
   function isPartOf(element, other) {
-    return element.contains(other) || other?.closest("label")?.control === element;
+    return encloses(element, other) || other?.closest("label")?.control === element;
   }
 
   /** Keeps the page from getting any event of a click whose button goes down on something else. */
   function guardAgainstMiss() {
     const guard = (window.clickGuard = Object.assign(new AbortController(), { hasMissed: false }));
     const check = (event) => {
-      if (event.type === "pointerdown") guard.hasMissed = !findAll().some((found) => isPartOf(found, event.target));
+      const [target] = event.composedPath();
+      if (event.type === "pointerdown") guard.hasMissed = !findAll().some((found) => isPartOf(found, target));
       if (!guard.hasMissed) return;
       event.preventDefault();
       event.stopImmediatePropagation();
@@ -75,7 +91,7 @@ async function locate(steps, purpose) {
     const at = freePoint(current);
     if (!at) {
       const box = current.getBoundingClientRect();
-      const cover = document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2);
+      const cover = elementAt(box.x + box.width / 2, box.y + box.height / 2);
       return { problem: `it is covered by ${describe(cover)}` };
     }
     guardAgainstMiss();
@@ -86,5 +102,6 @@ async function locate(steps, purpose) {
   if (purpose === "count") return { count: found.length };
   if (found.length === 0) return { problem: "no such element is visible" };
   if (found.length > 1) return { problem: `${found.length} elements match:\n${found.map(describe).join("\n")}` };
-  return purpose === "click" ? aimAt(found[0]) : { text: found[0].innerText ?? found[0].textContent };
+  const [element] = found;
+  return purpose === "click" ? aimAt(element) : { text: textOf(element), hasFocus: element === document.activeElement };
 }

@@ -77,6 +77,25 @@ func TestClickWaitsForOneUsableElement(t *testing.T) {
 	}
 }
 
+func TestLocatorUsesShadowRootsAndDropDownLists(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startBrowser(t, browserOptions{}).open(startServer(t).url + "healthz")
+	tb.find("body").wantText("ok")
+	tb.eval(`{
+		document.body.innerHTML = '<dialog><p></p><select aria-label="Quiz"><option>Quiz 1<option>Quiz 2</select>';
+		const root = document.querySelector("p").attachShadow({ mode: "open" });
+		root.innerHTML = "<button>Keep it</button><button>Revert it</button>";
+		root.addEventListener("click", ({ target }) => target.remove());
+		document.querySelector("dialog").showModal();
+	}`, nil)
+	buttons := tb.find("p").find("button")
+	buttons.having("vert").click()
+	buttons.wantText("Keep it")
+	tb.field("Quiz").choose("Quiz 2")
+	tb.field("Quiz").wantFocus()
+}
+
 // Each script returns a promise that never settles, so its answer is always lost.
 func TestLeaveByNeedsNoAnswer(t *testing.T) {
 	tier.Browser(t)

@@ -51,19 +51,19 @@ func TestWebKit(t *testing.T) {
 	c.waitAcked(left...)
 }
 
-// chooseInHeader opens a menu of the header and chooses an item. The clicks are real, because WebKit allows copying
-// and new tabs only during a click, whereas it allows an evaluated script more.
-func (tb *webkitTab) chooseInHeader(menu, item string) {
-	tb.t.Helper()
+// chooseInHeader opens a menu of the header, and chooses an item.
+func (p *pageAPI) chooseInHeader(menu, item string) {
+	p.t.Helper()
 	for _, text := range []string{menu, item} {
-		tb.find("tabraft-header").button(text).click()
+		p.find("tabraft-header").button(text).click()
 	}
 }
 
 func copyLinkAndPaste(t *testing.T, tb *webkitTab) {
 	tb.chooseInHeader("File", "Copy a link")
 	// The notice passes, so the paste is the evidence.
-	tb.eval(`document.body.appendChild(Object.assign(document.createElement("input"), { id: "pasted" })).focus()`, nil)
+	tb.eval(`document.body.prepend(Object.assign(document.createElement("input"), { id: "pasted" }))`, nil)
+	tb.find("#pasted").click()
 	waitFor(t, "the link on the clipboard", loadTimeout, func() error {
 		tb.pressWithControl("v")
 		return tb.tryEval(`((text) => { if (!/#work=.{1000}/.test(text)) throw new Error(text); })(pasted.value)`, nil)
