@@ -87,31 +87,6 @@ func wantAccessible(t *testing.T, tb *tab, state string) {
 	}
 }
 
-// pressTab moves the focus to the next control.
-func (tb *tab) pressTab() {
-	tb.t.Helper()
-	var isInEditor bool
-	tb.eval(`!!document.activeElement.closest("code-editor .code")`, &isInEditor)
-	if isInEditor {
-		tb.press(kb.Escape) // otherwise Tab indents
-	}
-	tb.press(kb.Tab)
-}
-
-// tabTo presses Tab until an element has the focus.
-func (tb *tab) tabTo(target locator) {
-	tb.t.Helper()
-	const maxPresses = 200
-	target.wantVisible()
-	for range maxPresses {
-		if found, err := target.look("read"); err == nil && found.HasFocus {
-			return
-		}
-		tb.pressTab()
-	}
-	tb.t.Fatalf("the Tab key does not reach %v", target)
-}
-
 // wantStartAt waits until a heading has the focus, and is in view.
 func wantStartAt(t *testing.T, tb *tab, selector string) {
 	t.Helper()

@@ -10,15 +10,6 @@ import (
 	"tabraft/raft/testkit/tier"
 )
 
-// waitRows waits until the board's rows begin with these texts, in which a space separates the cells.
-func waitRows(t *testing.T, teacher *tab, rows ...string) {
-	t.Helper()
-	waitTrue(t, teacher, fmt.Sprintf("the rows %q", rows), loadTimeout, fmt.Sprintf(`((rows, want) =>
-		rows.length === want.length && rows.every((row, i) => row.startsWith(want[i])) || rows.join("\n")
-	)([...document.querySelectorAll("class-board tbody tr")].map((row) =>
-		[...row.children].map((cell) => cell.textContent).join(" ")), %q.split("\n"))`, strings.Join(rows, "\n")))
-}
-
 // Ana works in the lab, and leaves the class with the lab still open. She returns once and just closes her tab,
 // and then Zed takes her place.
 func TestStudentsShareAComputer(t *testing.T) {

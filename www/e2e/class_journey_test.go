@@ -9,20 +9,6 @@ import (
 	"tabraft/raft/testkit/tier"
 )
 
-// chooseActivity selects an activity on the teacher's page by typing. name is the beginning of its name.
-func (tb *tab) chooseActivity(name string) {
-	tb.t.Helper()
-	tb.find(".send").wantText("Send everyone")
-	tb.field("Next activity").choose(name)
-}
-
-// startQuiz starts a quiz on the teacher's page.
-func (tb *tab) startQuiz() {
-	tb.t.Helper()
-	tb.find(".activities").button("More").click()
-	tb.find(".activities").button("Start a 10-minute quiz").click()
-}
-
 // wantPrimary waits until the teacher's page has exactly one primary button, with this text.
 func wantPrimary(t *testing.T, teacher *tab, text string) {
 	t.Helper()

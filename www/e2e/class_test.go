@@ -15,50 +15,6 @@ import (
 	"tabraft/raft/testkit/tier"
 )
 
-// openClass opens the teacher's page, and returns the link for the students.
-func (b *browser) openClass(site string) (teacher *tab, link string) {
-	b.t.Helper()
-	teacher = b.open(site + "class/")
-	waitFor(b.t, "the class", loadTimeout, func() error { return teacher.tryEval("classroom.link()", &link) })
-	return teacher, link
-}
-
-// A boardRow is a row of the teacher's board, as classroom.people() gives it.
-type boardRow struct {
-	ID      string `json:"id"`
-	Name    string `json:"name"`
-	Here    bool   `json:"here"`
-	Lesson  int    `json:"lesson"`
-	Lessons []int  `json:"lessons"`
-}
-
-// waitBoard waits until the teacher's board satisfies a condition.
-func waitBoard(t *testing.T, teacher *tab, what string, limit time.Duration,
-	wanted func([]boardRow) bool) (people []boardRow) {
-	t.Helper()
-	waitFor(t, what, limit, func() error {
-		people = nil
-		if err := teacher.tryEval("classroom.people()", &people); err != nil || !wanted(people) {
-			return fmt.Errorf("the board has %+v (%v)", people, err)
-		}
-		return nil
-	})
-	return people
-}
-
-// studentIdentity returns the id and the name of a student.
-func studentIdentity(t *testing.T, student *tab) (p boardRow) {
-	t.Helper()
-	waitFor(t, "a student to be in the class", loadTimeout, func() error { return student.tryEval("classroom.me()", &p) })
-	return p
-}
-
-// firstLesson is JavaScript that restarts the first lesson and solves it, with the same steps as
-// TestLessonsCanBeSolved. The restart makes the steps begin at a fixed time. Otherwise the final 100 ms may be too
-// short to reach the last goal.
-const firstLesson = "stage.lesson(1), stage.run(`play 300ms\ncrash leader\nplay 500ms\ncrash leader\nplay 500ms\n" +
-	"restart\nplay 100ms`).then(() => true)"
-
 // During a quiz, the projector shows the time left and the number of submissions. Starting a second quiz keeps the
 // results of the first.
 func TestClassRunsTwoQuizzes(t *testing.T) {

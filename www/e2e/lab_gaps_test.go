@@ -40,13 +40,6 @@ func TestEveryGapOnASmallLaptop(t *testing.T) {
 	}
 }
 
-// replaceInFiles replaces the matches of a JavaScript pattern in all of the lab's files.
-func (tb *tab) replaceInFiles(pattern, replacement string) {
-	tb.t.Helper()
-	tb.eval(fmt.Sprintf(`for (const { name, text } of lab.files()) lab.write(name, text.replace(%s, %q))`,
-		pattern, replacement), nil)
-}
-
 // A student checks the first gap before any edit, crashes in it, deletes all comments, and continues in other browsers.
 func TestGapsOfAStudentWhoLeavesThePath(t *testing.T) {
 	tier.Browser(t)

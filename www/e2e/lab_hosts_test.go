@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -52,15 +51,6 @@ func TestHostsGiveTheSameVerdict(t *testing.T) {
 		check(input, "lab grade on the folder", graded[input.Name])
 		check(input, "lab grade on the archive", graded[input.Name+"-packed"])
 	}
-}
-
-// dropFile drops a file onto the page.
-func (tb *tab) dropFile(name string, content []byte) {
-	tb.eval(fmt.Sprintf(`(() => {
-		const data = new DataTransfer();
-		data.items.add(new File([Uint8Array.from(atob(%q), (c) => c.charCodeAt(0))], %q));
-		document.dispatchEvent(new DragEvent("drop", { dataTransfer: data }));
-	})()`, base64.StdEncoding.EncodeToString(content), name), nil)
 }
 
 // verdict runs sample.InputTest in the lab's page.

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chromedp/cdproto/input"
-
 	"tabraft/raft/testkit/tier"
 )
 
@@ -280,22 +278,6 @@ func (tb *tab) repeatUntil(command, condition string) {
 		tb.startCommand(command)
 		return fmt.Errorf("this is false: %s", condition)
 	})
-}
-
-// openPart looks at another part of the lab, and closes its introduction.
-func (tb *tab) openPart(title string) {
-	tb.t.Helper()
-	tb.find(".chapters").button(title).click()
-	tb.find("dialog.part-dialog").button("Go to the code").click()
-	tb.find(".chapters [aria-current]").wantText(title)
-}
-
-// pasteIntoEditor replaces the text of the open file.
-func (tb *tab) pasteIntoEditor(text string) {
-	tb.t.Helper()
-	tb.find("code-editor .code").click()
-	tb.shortcut(ctrl, "a", "KeyA", 'A')
-	mustCall(tb, input.InsertText, input.InsertTextParams{Text: text})
 }
 
 // raftInOneFile returns the textbook's Raft as the skeleton's one file.

@@ -9,17 +9,6 @@ import (
 	"tabraft/raft/testkit/tier"
 )
 
-// copyLink returns the link to the files in the lab's page.
-func (tb *tab) copyLink() (link string) {
-	tb.t.Helper()
-	tb.eval(`void delete window.link`, nil)
-	tb.keepCopiesIn("window.link")
-	tb.fileMenu("Copy a link")
-	waitTrue(tb.t, tb, "the link", loadTimeout, `"link" in window`)
-	tb.eval(`link`, &link)
-	return link
-}
-
 // The Raft and the database each have a file with a word that says whose code it is.
 func TestRestoreItBringsBackTheStudentsOwnLatestWork(t *testing.T) {
 	tier.Browser(t)

@@ -1,48 +1,11 @@
 package e2e
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
 	"tabraft/raft/testkit/tier"
 )
-
-const raceNote = "lab-tests .races"
-
-// runPart runs a part of the lab, and waits until it has passed.
-func (p *pageAPI) runPart(part string) {
-	p.t.Helper()
-	p.showTests()
-	if tabs := p.find(".parts .segments"); tabs.count() > 0 { // a service with one part has none
-		tabs.button("Part " + part).click()
-	}
-	p.find("section.controls").button("Run part " + part).click()
-	waitTrue(p.t, p.tab, "part "+part+" to pass", labBuildTimeout, fmt.Sprintf(`
-		document.querySelector(".summary").ariaBusy === "false" &&
-		document.querySelector('.parts [title="Part %s"] small').dataset.state === "passed"`, part))
-}
-
-// writeRaft replaces the files in the editor by the textbook's, with one change. Written over the starter files, they
-// would be answers to the gaps, so the page first imports them as a Raft of the student's own.
-func (p *pageAPI) writeRaft(name, old, replacement string) {
-	p.t.Helper()
-	const hasGaps = `document.querySelector(".chapters small").textContent !== ""`
-	var archive strings.Builder
-	files := textbookWith(p.t, name, old, replacement)
-	for _, name := range sortedKeys(files) {
-		fmt.Fprintf(&archive, "-- %s --\n%s", name, files[name])
-	}
-	p.eval(fmt.Sprintf(`void (%s && (() => {
-		const dataTransfer = new DataTransfer();
-		dataTransfer.items.add(new File([%q], "myraft.txtar"));
-		document.dispatchEvent(new DragEvent("drop", { dataTransfer }));
-	})())`, hasGaps, archive.String()), nil)
-	waitTrue(p.t, p.tab, "a Raft without gaps", loadTimeout, "!("+hasGaps+")")
-	for name, text := range files {
-		p.eval(fmt.Sprintf("lab.write(%q, %q)", name, text), nil)
-	}
-}
 
 // wantRaceNote waits for a result of the check for data races, which must contain some words.
 func wantRaceNote(t *testing.T, tb anyTab, words string) string {

@@ -1,57 +1,10 @@
 package e2e
 
 import (
-	"fmt"
 	"testing"
 
 	"tabraft/raft/testkit/tier"
 )
-
-// storedWork is a JavaScript promise of the work that the lab has stored in IndexedDB.
-const storedWork = `new Promise((resolve) => {
-	const opening = indexedDB.open("tabraft-work", 1);
-	opening.onupgradeneeded = () => opening.transaction.abort(); // only the page may create the database
-	opening.onerror = () => resolve();
-	opening.onsuccess = () => {
-		const request = opening.result.transaction("work").objectStore("work").get("now");
-		request.onsuccess = () => { opening.result.close(); resolve(request.result); };
-	};
-})`
-
-// labNotice is the line in which the lab reports what has just happened.
-const labNotice = ".notice-line:not(.from-link, .loss)"
-
-// openLab opens the lab, and waits for the student's files.
-func (b *browser) openLab(site string) *tab {
-	tb := b.open(site + "lab/")
-	tb.waitLab()
-	return tb
-}
-
-func (tb *tab) waitLab() {
-	tb.browser.t.Helper()
-	waitTrue(tb.t, tb, "the student's files", loadTimeout, "window.lab !== undefined")
-}
-
-// writeWord writes a word into the file word.go, and waits until the file is stored.
-func (tb *tab) writeWord(word string) {
-	tb.browser.t.Helper()
-	tb.eval(fmt.Sprintf(`lab.write("word.go", "package raft // %s\n")`, word), nil)
-	tb.waitStored(word)
-}
-
-func (tb *tab) waitStored(word string) {
-	tb.browser.t.Helper()
-	waitTrue(tb.t, tb, word+" to be stored", loadTimeout, fmt.Sprintf(`(async () => {
-		const text = (await %s)?.files.find(({ name }) => name === "word.go")?.text;
-		return text?.includes(%q) || text;
-	})()`, storedWork, word))
-}
-
-func (tb *tab) waitWord(word string) {
-	tb.browser.t.Helper()
-	waitTrue(tb.t, tb, word, loadTimeout, fmt.Sprintf(`window.lab.save().includes(%q)`, "// "+word+"\n"))
-}
 
 // A student writes in two tabs, goes to other pages and back, loses the network, and clears the
 // site's data. No text is lost.

@@ -216,25 +216,3 @@ func wholeSuite(t *testing.T, tb *tab) {
 		t.Errorf("the page did not come to its events for %.0f ms", slowest)
 	}
 }
-
-// maxDelay is the longest time, in ms, for which running tests may delay an event of the page on a busy machine. The
-// usual delay on an idle machine is 100 ms. A Raft that blocked the page would cause a delay of 10 s.
-const maxDelay = 5000
-
-// pageDelay watches the page's event loop for the duration d, and returns its longest stall in ms.
-func pageDelay(tb *tab, d time.Duration) float64 {
-	var slowest float64
-	tb.eval(fmt.Sprintf(`new Promise((done) => {
-		const channel = new MessageChannel(), end = performance.now() + %d;
-		let last = performance.now(), slowest = 0;
-		channel.port1.onmessage = () => {
-			const now = performance.now();
-			slowest = Math.max(slowest, now - last);
-			last = now;
-			if (now > end) done(slowest);
-			else setTimeout(() => channel.port2.postMessage(0), 5);
-		};
-		channel.port2.postMessage(0);
-	})`, d.Milliseconds()), &slowest)
-	return slowest
-}

@@ -1,62 +1,13 @@
 package e2e
 
 import (
-	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
-
-	"github.com/chromedp/cdproto/input"
 )
-
-// fileMenu runs an item of the lab's File menu.
-func (tb *tab) fileMenu(item string) {
-	tb.t.Helper()
-	tb.chooseInHeader("File", item)
-}
-
-// waitVersion waits until the list of earlier versions has the given words.
-func (tb *tab) waitVersion(words string) {
-	tb.t.Helper()
-	waitFor(tb.t, "the version "+words, loadTimeout, func() error {
-		tb.fileMenu("Earlier versions")
-		dialog := tb.find("dialog.versions")
-		text := dialog.text()
-		dialog.button("Close").click()
-		if !strings.Contains(text, words) {
-			return errors.New(text)
-		}
-		return nil
-	})
-}
-
-// keepCopiesIn makes the lab put the links that it copies into a JavaScript variable. TestWebKit uses the clipboard.
-func (tb *tab) keepCopiesIn(variable string) {
-	tb.t.Helper()
-	tb.eval(`void (navigator.clipboard.write = async ([item]) => {
-		`+variable+` = await (await item.getType("text/plain")).text();
-	})`, nil)
-}
-
-// dropPath drops a file or a folder of this computer on the page.
-func (tb *tab) dropPath(path string) {
-	tb.t.Helper()
-	for _, kind := range []input.DispatchDragEventType{"dragEnter", "dragOver", "drop"} {
-		mustCall(tb, input.DispatchDragEvent, input.DispatchDragEventParams{Type: kind, X: 300, Y: 450,
-			Data: &input.DragData{Items: []*input.DragDataItem{}, Files: []string{path}, DragOperationsMask: 1}})
-	}
-}
-
-func (tb *tab) waitFiles(names string) {
-	tb.t.Helper()
-	waitTrue(tb.t, tb, "the files "+names, loadTimeout,
-		fmt.Sprintf(`((all) => all === %q || all)(lab.files().map(({ name }) => name).join(" "))`, names))
-}
 
 // Whatever replaces the Raft keeps the student's services, says so, and shows the new Raft.
 func TestReplacingTheRaftKeepsTheServices(t *testing.T) {
@@ -168,10 +119,4 @@ func revertBreakingChange(t *testing.T, tb *tab) {
 	revertFirstChange(tb)
 	waitTrue(t, tb, "the first change to be reverted", loadTimeout,
 		`lab.save() === passed + "-- later.go --\npackage raft\n"`)
-}
-
-// revertFirstChange presses the first button in the dialog that compares two versions.
-func revertFirstChange(tb *tab) {
-	tb.t.Helper()
-	tb.find("dialog.changes > div").button("Revert this change").nth(0).click()
 }

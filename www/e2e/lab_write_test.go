@@ -142,19 +142,6 @@ func TestFirstGapInThePage(t *testing.T) {
 		`lab.save().includes("grant := args.Term == rf.currentTerm && (rf.votedFor == nobody")`)
 }
 
-// waitGaps waits until the list of gaps starts with these labels.
-func (tb *tab) waitGaps(labels string) {
-	tb.browser.t.Helper()
-	waitTrue(tb.t, tb, "the gaps "+labels, labRunTimeout, fmt.Sprintf(`(() => {
-		const now = [...document.querySelectorAll(".gaps button")].map(({ ariaLabel }) => ariaLabel).join(", ");
-		return now.startsWith(%q) || now;
-	})()`, labels))
-}
-
-func (tb *tab) pressCtrlEnter() {
-	tb.shortcut(ctrl, "Enter", "Enter", 13)
-}
-
 // fullDisk fills the storage with other data. The page says what to do, and stores the work again
 // once there is space.
 func fullDisk(t *testing.T, tb *tab) {

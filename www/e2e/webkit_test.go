@@ -51,14 +51,6 @@ func TestWebKit(t *testing.T) {
 	c.waitAcked(left...)
 }
 
-// chooseInHeader opens a menu of the header, and chooses an item.
-func (p *pageAPI) chooseInHeader(menu, item string) {
-	p.t.Helper()
-	for _, text := range []string{menu, item} {
-		p.find("tabraft-header").button(text).click()
-	}
-}
-
 func copyLinkAndPaste(t *testing.T, tb *webkitTab) {
 	tb.chooseInHeader("File", "Copy a link")
 	// The notice passes, so the paste is the evidence.

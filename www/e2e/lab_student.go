@@ -2,28 +2,19 @@ package e2e
 
 import (
 	"encoding/json"
-	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
 
-const (
-	// labBuildTimeout bounds a build of a student's program. The first build also compiles the
-	// imported packages, which took a minute on a busy machine.
-	labBuildTimeout = 4 * time.Minute
-	// labRunTimeout bounds one test of the lab in a tab, on a busy machine.
-	labRunTimeout = 2 * time.Minute
-	textbook      = "../../raft/lab/textbook"
-)
+// lab_student.go: a student's folder with a Raft, and `tabraft lab serve` on it.
+
+const textbook = "../../raft/lab/textbook"
 
 // A student has a module with a Raft implementation, initially the textbook one.
 type student struct {
@@ -101,22 +92,6 @@ func (s *student) patch(name, old, replacement string) {
 	must.Succeed(s.t, os.Remove(filepath.Join(s.folder, incomplete)))
 }
 
-// writeFiles writes files into the editor, below a folder such as "kvraft/". changes lists pairs of old and new text to
-// replace in the files.
-func (tb *tab) writeFiles(folder string, files map[string]string, changes ...string) {
-	tb.t.Helper()
-	for _, name := range sortedKeys(files) {
-		text := strings.NewReplacer(changes...).Replace(files[name])
-		tb.eval(fmt.Sprintf("lab.write(%q, %q)", folder+name, text), nil)
-	}
-}
-
-// writeService adds the basic key/value service to the Raft in the editor.
-func (tb *tab) writeService() {
-	tb.t.Helper()
-	tb.writeFiles("kvraft/", goFiles(tb.t, "../../raft/lab/service/kvraft"), "tabraft/raft/lab/textbook", "myraft")
-}
-
 // startLab serves the lab with the package in a folder, and returns its address.
 func startLab(t testing.TB, folder string) (url string, life *process) {
 	t.Helper()
@@ -135,89 +110,6 @@ func startLab(t testing.TB, folder string) (url string, life *process) {
 		t.Fatalf("tabraft lab serve says %q, %v", line, err)
 	}
 	return url, life
-}
-
-// A labRow is the row of one test in the lab's page.
-type labRow struct {
-	State, Rate, Line, Report, Again, Digest string
-}
-
-func (p *pageAPI) labRow(test string) (labRow, error) {
-	var r labRow
-	err := p.tryEval(fmt.Sprintf(`(() => {
-		const row = document.getElementById("test-%s");
-		const text = (selector) => row.querySelector(selector)?.textContent ?? "";
-		// While a run waits for the compiler, the row still has the previous result.
-		const State = document.querySelector(".summary").textContent.startsWith("Compiling") ? "waiting" : row.dataset.state;
-		return {Digest: row.dataset.digest ?? "", State, Rate: text(".rate"), Line: text(".line"),
-			Report: text(".report pre"),
-			Again: [...row.querySelectorAll("button")].find((b) => b.textContent.startsWith("Run again"))?.textContent ?? ""};
-	})()`, test), &r)
-	return r, err
-}
-
-// printedOutput unfolds what a test's run has printed, waits until the line above it has some words, and returns it.
-func (tb *tab) printedOutput(test, words string) (output string) {
-	tb.t.Helper()
-	section := tb.find("#test-" + test + " .output")
-	section.wantVisible()
-	if section.find(".note").count() == 0 {
-		section.button("Printed output").click()
-	}
-	section.find(".note").having(words).within(labRunTimeout).wantVisible()
-	// The page does not lay out the lines that are out of view, so innerText would lack them.
-	tb.eval(fmt.Sprintf(`document.querySelector("#test-%s .output pre").textContent`, test), &output)
-	return output
-}
-
-// showTests makes the list of tests visible. The debugger covers it, and a gap that is not yet checked folds it.
-func (p *pageAPI) showTests() {
-	p.t.Helper()
-	p.find("lab-tests .start, [data-debug] lab-test").wantVisible()
-	for _, name := range []string{"← All tests", "Show the tests"} {
-		if button := p.find("lab-tests").button(name); button.count() > 0 {
-			button.click()
-		}
-	}
-}
-
-// selectTest opens the panel of a test, such as ReElection2A, from the list of its part.
-func (p *pageAPI) selectTest(test string) {
-	p.t.Helper()
-	p.showTests()
-	var label string
-	p.eval(fmt.Sprintf(`document.getElementById("test-%s").ariaLabel`, test), &label)
-	name, part, _ := strings.Cut(label, " ")
-	row := p.find(".test-names").button(name + ":")
-	if row.count() == 0 {
-		p.find(".parts .segments").button("Part " + part).click()
-	}
-	row.click()
-}
-
-// inManySeeds unfolds the section "Many seeds", lets use work in it, and folds it again.
-func (p *pageAPI) inManySeeds(use func(section locator)) {
-	p.t.Helper()
-	p.showTests()
-	section := p.find("lab-tests .many")
-	section.button("Many seeds").click()
-	use(section)
-	section.button("Many seeds").click()
-}
-
-// setSeed fixes the seed of the following runs.
-func (p *pageAPI) setSeed(seed int) {
-	p.t.Helper()
-	p.inManySeeds(func(section locator) { section.field("First seed").fill(strconv.Itoa(seed)) })
-}
-
-// repeatTests starts many runs with a button such as "Repeat all parts".
-func (p *pageAPI) repeatTests(button string, times int) {
-	p.t.Helper()
-	p.inManySeeds(func(section locator) {
-		section.field("Runs of each test").fill(strconv.Itoa(times))
-		section.button(button).click()
-	})
 }
 
 // compareDigests checks that each test gives the same digest in the page as in a program that the go command builds,
@@ -287,38 +179,4 @@ func main() {
 			s.t.Errorf("%s with seed %s: digest %q in the page, natively %q (%v)", test, seed, row.Digest, native.Digest, err)
 		}
 	}
-}
-
-// runLabTest runs one test and waits for its end.
-func (p *pageAPI) runLabTest(test string) labRow {
-	p.t.Helper()
-	p.selectTest(test)
-	p.find("#test-" + test).button("Run").click()
-	return p.waitLabTest(test)
-}
-
-func (p *pageAPI) waitLabTest(test string) labRow {
-	p.t.Helper()
-	var r labRow
-	waitFor(p.t, test+" to end", labBuildTimeout, func() (err error) {
-		if r, err = p.labRow(test); err == nil && r.State != "passed" && r.State != "failed" {
-			err = fmt.Errorf("it is %s", r.State)
-		}
-		return err
-	})
-	return r
-}
-
-// waitBuilt waits until the page has built a new program, and returns that program's address.
-func (p *pageAPI) waitBuilt(before string) string {
-	p.t.Helper()
-	now := ""
-	waitFor(p.t, "a new build", labBuildTimeout, func() error {
-		err := p.tryEval(`document.documentElement.dataset.program ?? ""`, &now)
-		if err == nil && (now == "" || now == before) {
-			err = errors.New("there is no new program yet")
-		}
-		return err
-	})
-	return now
 }
