@@ -128,10 +128,10 @@ func TestClass(t *testing.T) {
 	teacher.find(".activities .now").wantText("Lesson 3")
 	press("Start a poll")
 	types.find(".class-ask").wantText("I do not know")
+	types.find(".class-ask").wantText(teacher.find(".answers strong").wantText("?"))
 	wantReadable(t, types, "class, question")
 	types.find(".class-ask button").nth(0).click()
 	teacher.find(".answers").wantText("1 of 2 answered")
-	types.find(".class-ask").wantText(teacher.find(".answers strong").wantText("?"))
 	teacher.view(1366, 650, "light") // a laptop, without the browser's own bars
 	waitTrue(t, teacher, "the bars to be in sight", spreadTimeout,
 		`document.querySelector(".answers").getBoundingClientRect().bottom + scrollY <= innerHeight`)

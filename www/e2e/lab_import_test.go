@@ -33,7 +33,7 @@ func TestLabHandlesCommonEditingHabits(t *testing.T) {
 		lab.write(name, text.replace("return rf\n", "ok\u00a0：= “ok”；_\u200b = ok\n\treturn rf\n"));
 	})()`, nil)
 	tb.find(".problems").wantText("Chinese, Japanese or Korean keyboard")
-	tb.find(".problems").button("Replace with ASCII").click()
+	tb.find(".problems").button("Replace with ASCII").nth(0).click()
 	var problems string
 	const build = `lab.build().then((problems) => problems.map(({ message }) => message).join())`
 	must.Succeed(t, tb.evalWithin(labBuildTimeout, build, &problems))

@@ -80,7 +80,8 @@ func TestLayout(t *testing.T) {
 	tb.front()
 	look := func(state string) { wantReadable(t, tb, state) }
 	look("three servers")
-	tb.find("cluster-ring .server .disc").nth(0).click() // opens the server's panel, which must not cover the teaching tools
+	// This opens a server's panel, which must not cover the teaching tools.
+	tb.find("cluster-ring .server .disc").nth(0).click()
 	tb.find("tabraft-details").wantText("term")
 	tb.find("tabraft-room").button("More").click()
 	tb.button("Teaching tools").click()
