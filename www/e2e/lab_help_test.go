@@ -67,7 +67,13 @@ func TestLabPageHelpsWithCommonMistakes(t *testing.T) {
 		lab.write(name, changed);
 		return name + ":" + (changed.slice(0, changed.indexOf(is)).split("\n").length + 1);
 	}`
-	tb.eval(fmt.Sprintf(`window.change = %s; lab.write("system.go", %q); change("grant := false", "grant := args.Term == rf.currentTerm && rf.votedFor == nobody"); change("rf.currentTerm = term\n", "rf.currentTerm, rf.votedFor, rf.role = term, nobody, Follower\n"); change("\tgo rf.ticker()\n", "\ttryEverything()\n\tgo rf.ticker()\n")`, change, system), nil)
+	// The answers are right, because a gap that fails its cases hides the panel of a test that has passed.
+	tb.eval(fmt.Sprintf(`window.change = %s;
+		lab.write("system.go", %q);
+		change("grant := false",
+			"grant := args.Term == rf.currentTerm && (rf.votedFor == nobody || rf.votedFor == args.CandidateId)");
+		change("rf.currentTerm = term\n", "rf.currentTerm, rf.votedFor, rf.role = term, nobody, Follower\n");
+		change("\tgo rf.ticker()\n", "\ttryEverything()\n\tgo rf.ticker()\n")`, change, system), nil)
 	tb.eval(fmt.Sprintf(`lab.write("order.go", %q); 0`, printsToBothStreams), nil)
 	tb.setSeed(77)
 	r := tb.runLabTest("InitialElection2A")
@@ -89,7 +95,7 @@ func TestLabPageHelpsWithCommonMistakes(t *testing.T) {
 		return err
 	})
 	tb.find("#test-InitialElection2A .values").wantText("votedFor")
-	message.button("Message").click()
+	message.find("summary").click()
 	message.button("Or never?").click()
 	tb.find("#test-InitialElection2A h3").wantText("Still passes if")
 	tb.press(kb.Escape)

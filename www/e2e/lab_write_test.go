@@ -100,6 +100,8 @@ func TestFirstGapInThePage(t *testing.T) {
 	// The link of a test contains the files, the test and the seed.
 	tb.keepCopiesIn("window.copied")
 	tb.selectTest("ManyElections2A")
+	tb.find("#test-ManyElections2A").button("What happened?").click()
+	tb.find("[data-debug] .trace").within(labRunTimeout).wantVisible()
 	tb.find("#test-ManyElections2A").button("More").click()
 	tb.find("#test-ManyElections2A").button("Copy link").click()
 	tb.find(labNotice).wantText("The link is copied")
@@ -112,6 +114,7 @@ func TestFirstGapInThePage(t *testing.T) {
 	if r, err := tb.labRow("ManyElections2A"); err != nil || held != "ManyElections2A,"+r.Again+",true" {
 		t.Errorf("the link of a test has %s (%v)", held, err)
 	}
+	tb.showTests()
 	// Text typed right before a reload is kept, as are the check marks and the failed tests. The reload also interrupts
 	// a save in progress.
 	tb.leaveBy(`lab.run("FailAgree2B", 1).then(() => {
