@@ -92,7 +92,7 @@ func TestFirstGapInThePage(t *testing.T) {
 		change(right, wrong);
 		void lab.run("ManyElections2A", 1);
 	})()`, nil)
-	tb.find("#test-ManyElections2A > .actions").wantText("Go to gap 1: When to vote")
+	tb.find("#test-ManyElections2A > .actions").within(labBuildTimeout).wantText("Go to gap 1: When to vote")
 	tb.waitGaps("1 When to vote, ✓ A new term, ✓ Count the votes")
 	tb.eval(`right(); 0`, nil)
 	tb.pressCtrlEnter()
@@ -249,6 +249,8 @@ func frameNeedsSandbox(t *testing.T, tb *tab) {
 		};
 		document.body.append(frame);
 	})))`, &ran)
+	// The frames would take a third of the window from the controls that the test uses next.
+	tb.eval(`document.querySelectorAll("body > iframe:not([hidden])").forEach((frame) => frame.remove())`, nil)
 	if ran != [2]bool{true, false} {
 		t.Errorf("a program ran in the sandbox: %v, with the site's origin: %v", ran[0], ran[1])
 	}
