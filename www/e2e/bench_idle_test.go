@@ -96,7 +96,7 @@ type hiddenRoom struct {
 }
 
 func (r idleRoom) open(t *testing.T) hiddenRoom {
-	room := startRoom(t, browserOptions{})
+	room := startRoom(t, browserOptions{realTimeouts: true})
 	if r.bare {
 		address := startProxy(t, room.server, barePage, false)
 		room.openTab = func() *tab { return room.open(address) }

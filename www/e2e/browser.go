@@ -311,7 +311,7 @@ func (b *browser) openWith(url string, options openOptions) *tab {
 	if url == blank {
 		return tb
 	}
-	tb.navigate(url)
+	tb.startNavigation(url)
 	// Find the page's renderer. Navigation starts a new process, and the blank page's process exits.
 	for start := time.Now(); tb.renderer == 0 && time.Since(start) < processTimeout; time.Sleep(pollEvery) {
 		var there bool

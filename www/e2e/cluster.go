@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -176,10 +177,8 @@ func (c *cluster[T]) put(tb T, key, value string) Result {
 	c.t.Helper()
 	var result Result
 	waitFor(c.t, fmt.Sprintf("%v to put %s", tb, key), leadTimeout, func() (err error) {
-		// A busy machine can lose its leader at any time. The page then says so, and a user would try again.
 		result, err = tb.command("put", key, value)
-		var failure *Failure
-		if err != nil && (!errors.As(err, &failure) || failure.Code != "uncertain") {
+		if err != nil && !mayRepeat(tb, err) {
 			c.t.Fatalf("%v: put %s %s: %v", tb, key, value, err)
 		}
 		return err
@@ -189,6 +188,19 @@ func (c *cluster[T]) put(tb T, key, value string) Result {
 	}
 	c.acked[key] = value
 	return result
+}
+
+// mayRepeat reports whether a test may repeat a failed write. With the real election timeout, a busy machine can lose
+// its leader at any time. The page then says that the outcome is uncertain, and a user would try again. With the grace
+// period, that must not happen.
+func mayRepeat(tb anyTab, err error) bool {
+	var failure *Failure
+	if !errors.As(err, &failure) || failure.Code != "uncertain" {
+		return false
+	}
+	var agent string
+	tb.eval("navigator.userAgent", &agent)
+	return !strings.Contains(agent, graceToken)
 }
 
 // fill puts n keys from a tab.

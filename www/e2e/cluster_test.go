@@ -14,7 +14,7 @@ import (
 func TestThreeTabs(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	r := startRoom(t, browserOptions{})
+	r := startRoom(t, browserOptions{realTimeouts: true})
 	tabs := r.openTabs(3)
 	transfer(t, r, tabs)
 	takeSteps(t, &r.cluster, tabs)

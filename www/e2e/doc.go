@@ -14,6 +14,15 @@
 //	firefox.go        a Firefox with its own profile
 //	firefox_tab.go    a tab of a Firefox
 //	webkit.go         a WebKit and its tabs
+//	webdriver.go      the mouse and the keyboard in Firefox and WebKit
+//	grace.go          keeps unplanned elections out of the tests
+//	locator.go        the one way to find an element, wait for it and use it; locator.js is its script
+//	any_page.go       further actions and checks for any page
+//	room_page.go      the first page
+//	learn_page.go     the lessons
+//	lab_page.go       the lab
+//	class_page.go     the pages of a class
+//	app_page.go       the applications of the guides and examples
 //	api.go            window.tabraft as Go methods, for tabs of any browser
 //	cluster.go        checks that tabs agree, and have every acknowledged write
 //	room.go           a server, a browser and the tabs of one room
@@ -34,7 +43,12 @@
 //	gotest.go         runs GOOS=js test binaries in a tab
 //
 // Tests call t.Parallel, and one runs for each core. A test that changes the network runs alone, and so does a
-// benchmark. Only benchmarks assert timing, because on a busy machine an election can happen at any moment.
+// benchmark. Only benchmarks assert timing, because the machine may be busy.
+//
+// Servers have a grace period, so a test has no election that it did not cause: by closing the leader, by
+// cluster.cutOff, or by a call such as transfer(). The tests of failover, of hidden and suspended tabs and of faulty
+// networks, the soak and the benchmarks have the real election timeout instead. On a busy machine, they must expect an
+// election at any moment.
 //
 // Each test declares its tier (tabraft/raft/testkit/tier), except the smoke tests of `make test`. Tests need the built
 // program, so run them from the repository's root:

@@ -50,7 +50,7 @@ func megabytes(bytes int) string { return fmt.Sprintf("%.1f MB", float64(bytes)/
 // the number of commands.
 func TestMillionCommands(t *testing.T) {
 	tier.Nightly(t)
-	r := startRoom(t, browserOptions{})
+	r := startRoom(t, browserOptions{realTimeouts: true})
 	tabs := r.openTabs(3)
 	leader := r.waitCluster(3, tabs...)
 	leader.front()
@@ -88,7 +88,7 @@ func TestSteadyLoad(t *testing.T) {
 	if err != nil {
 		minutes = 3
 	}
-	r := startRoom(t, browserOptions{})
+	r := startRoom(t, browserOptions{realTimeouts: true})
 	tabs := r.openTabs(3)
 	leader := r.waitCluster(3, tabs...)
 	leader.front()

@@ -30,7 +30,7 @@ func TestExamples(t *testing.T) {
 		tb.front()
 		tb.find("svg").click()
 		for _, other := range []*tab{first, second} {
-			waitFor(t, "the dots", spreadTimeout, func() error { return countOf(other, "polyline", i+1) })
+			other.find("polyline").wantCount(i + 1)
 		}
 	}
 	second.eval(quickStroke, nil)
@@ -38,8 +38,8 @@ func TestExamples(t *testing.T) {
 		waitTrue(t, tb, "the whole stroke", spreadTimeout,
 			`document.querySelector("polyline:nth-child(3)")?.points.length === 22`)
 	}
-	second.find("button").click()
-	waitFor(t, "an empty board", spreadTimeout, func() error { return countOf(first, "polyline", 0) })
+	second.button("Clear").click()
+	first.find("polyline").wantCount(0)
 	second.close()
 	first.find("[role=status]").wantText("share this page's address")
 	first.close()
@@ -82,7 +82,7 @@ func TestExamples(t *testing.T) {
 	waitTrue(t, host, "the host's title to have the star", gatherTimeout, `document.title.startsWith("★")`)
 
 	manual := b.open(s.url + "docs/build/javascript/")
-	waitFor(t, "the button that runs the first example", loadTimeout, func() error { return manual.tryEval(`document.querySelector("td button").click()`, nil) })
+	manual.button("Run in two frames").nth(0).click()
 	waitFor(t, "the second frame to show what the first one adds", gatherTimeout, func() error { return manual.tryEval(addInFrame, nil) })
 }
 
@@ -104,23 +104,12 @@ func TestToDoListKeepsItsOrder(t *testing.T) {
 	}
 	for i, author := range []int{1, 1, 0, 1} {
 		want += fmt.Sprint(i)
-		tabs[author].front()
-		tabs[author].eval(fmt.Sprintf(`document.querySelector("input").value = "%d"`, i), nil)
-		tabs[author].button("Add").click()
+		addToDo(tabs[author], fmt.Sprint(i))
 		shows(tabs[0])
 		shows(tabs[1])
 	}
 	tabs[1].reload()
 	shows(tabs[1])
-}
-
-// leaveBeforeGuest takes the order that leaves the only vote of a dynamic quorum with a guest who is gone.
-func leaveBeforeGuest(t *testing.T, creator, guest *tab) {
-	t.Helper()
-	waitQuorum(t, 1, creator, guest)
-	creator.eval("tabraft.leave()", nil)
-	creator.close()
-	guest.close()
 }
 
 // The creator of an example's room can write again at the plain address. The game's creator needs a new room for that.
@@ -150,7 +139,7 @@ func TestGuestsDoNotLockCreatorsOutOfExamples(t *testing.T) {
 			guest.find("svg").click()
 			time.Sleep(node.ProposeTimeout + time.Second) // the first attempt to store the dot fails
 			owner := home.open(link)
-			waitFor(t, "the guest's dot", gatherTimeout, func() error { return countOf(owner, "polyline", 1) })
+			owner.find("polyline").wantCount(1)
 			guest.close()
 			owner.close()
 		}
@@ -158,7 +147,7 @@ func TestGuestsDoNotLockCreatorsOutOfExamples(t *testing.T) {
 		creator = exposed(home.open(page))
 		if example == "game" {
 			creator.find("[role=status]").wantText("Paused until the missing players return.")
-			creator.leaveBy(`document.querySelector("a[href='#room=new']").click()`)
+			creator.button("start a new game").click()
 			waitTrue(t, creator, "the next page", loadTimeout, `!("tabraft" in window)`)
 			exposed(creator)
 		} else if now := creator.state().Room.Link; now != link {

@@ -81,7 +81,7 @@ func wantNoQuorumError(t *testing.T, err error) {
 func TestRepeatedLeaderChanges(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
-	r := startRoom(t, browserOptions{})
+	r := startRoom(t, browserOptions{realTimeouts: true})
 	tabs := r.openTabs(3)
 	for round := range 8 {
 		leader := r.waitCluster(3, tabs...)
@@ -216,7 +216,7 @@ func TestClosingLeaderHandsOver(t *testing.T) {
 	release()
 	leader.close()
 	left[0].front()
-	left[0].find(`tabraft-tour [aria-label="End the tour"]`).click() // which tells of the election in place of the note
+	left[0].button("End the tour").click() // which tells of the election in place of the note
 	for _, tb := range left {
 		tb.front()
 		for _, text := range []string{gone + ", handed over leadership. ",

@@ -80,7 +80,7 @@ func TestFarMembers(t *testing.T) {
 	world.restrictToFirstHost(true)
 	world.set(roundTrip(20*time.Millisecond), world.hosts[1:]...)
 	site := siteAt(t, world.hosts[0])
-	b := startBrowser(t, browserOptions{run: world.hosts[1].run})
+	b := startBrowser(t, browserOptions{realTimeouts: true, run: world.hosts[1].run})
 	tb := b.open(site + "#new")
 	waitVoters(t, 1, tb)
 	room, _, err := client.ParseLink(tb.state().Room.Link)
@@ -143,9 +143,9 @@ func TestFarJoin(t *testing.T) {
 	world := newInternet(t, 4)
 	site := siteAt(t, world.hosts[0])
 	world.set(roundTrip(50*time.Millisecond), world.hosts[1:]...)
-	first := startBrowser(t, browserOptions{run: world.hosts[1].run})
-	second := startBrowser(t, browserOptions{run: world.hosts[2].run})
-	own := startBrowser(t, browserOptions{run: world.hosts[0].run})
+	first := startBrowser(t, browserOptions{realTimeouts: true, run: world.hosts[1].run})
+	second := startBrowser(t, browserOptions{realTimeouts: true, run: world.hosts[2].run})
+	own := startBrowser(t, browserOptions{realTimeouts: true, run: world.hosts[0].run})
 	for _, networks := range []struct {
 		name  string
 		first *browser

@@ -28,10 +28,10 @@ func startFarRoom(t *testing.T) *farRoom {
 	t.Helper()
 	needFarEnd(t)
 	s := startServerAt(t, "")
-	r := &farRoom{room: newRoom(t, s, browserOptions{})}
+	r := &farRoom{room: newRoom(t, s, browserOptions{realTimeouts: true})}
 	r.tabs = r.openTabs(2)
 	r.tabs[0].eval("tabraft.settings({removeAfterMs: 0})", nil)
-	r.peer = &nativePeer{t: t, link: r.tabs[0].state().Room.Link, run: atFarEnd,
+	r.peer = &nativePeer{t: t, link: r.tabs[0].state().Room.Link, run: atFarEnd, realTimeouts: true,
 		more: []string{"-signal", "ws://" + nearHost + ":" + s.port + "/signal"}}
 	r.peer.begin()
 	own := r.ids(r.tabs...)
@@ -207,10 +207,10 @@ func TestFarAddressChanges(t *testing.T) {
 // tabs of different browsers reconnect. No tab is reloaded.
 func TestTabAddressChanges(t *testing.T) {
 	tier.Nightly(t)
-	r := startRoom(t, browserOptions{})
+	r := startRoom(t, browserOptions{realTimeouts: true})
 	needFarEnd(t)
 	tabs := r.openTabs(2)
-	other := startBrowser(t, browserOptions{})
+	other := startBrowser(t, browserOptions{realTimeouts: true})
 	tabs = append(tabs, other.open(tabs[0].state().Room.Link))
 	r.waitCluster(3, tabs...)
 	for _, tb := range tabs {

@@ -70,6 +70,14 @@ var firefoxPrefs = map[string]any{
 // withRealTimeouts is the preference that leaves the servers their real election timeout: see grace.go.
 var withRealTimeouts = map[string]any{"general.useragent.override": firefoxAgent}
 
+// firefoxPrefs returns the preferences that give a Firefox the same timeouts as a Chromium with these options.
+func (o browserOptions) firefoxPrefs() map[string]any {
+	if o.realTimeouts {
+		return withRealTimeouts
+	}
+	return nil
+}
+
 // A firefox is a running Firefox. Its first tab stays blank, so that Firefox keeps running when all
 // other tabs are closed.
 type firefox struct {

@@ -45,7 +45,7 @@ func TestFirefoxTabWithABusyWorkerKeepsItsServer(t *testing.T) {
 func TestFirefoxSuspendedTabDoesNotBlockItsRoom(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
-	r := startFoxRoom(t)
+	r := startFoxRoomWith(t, withRealTimeouts)
 	asleep := r.openTabs(1)[0]
 	r.put(asleep, "before", "yes")
 	// The driver cannot open a tab while a process is stopped.

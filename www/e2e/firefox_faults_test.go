@@ -32,7 +32,7 @@ func (tb *firefoxTab) signal(s syscall.Signal) {
 func TestFirefoxSuspended(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
-	r := startFoxRoom(t)
+	r := startFoxRoomWith(t, withRealTimeouts)
 	tabs := r.openTabs(3)
 	l := startLoad(t, "load-", 8, clientPause)
 	for _, tb := range tabs {
@@ -67,7 +67,7 @@ func TestFirefoxSuspended(t *testing.T) {
 func TestFirefoxStorageDeleted(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
-	m := startMixedRoom(t)
+	m := startMixedRoom(t, browserOptions{})
 	tb := m.tabs[inFirefox].(*firefoxTab)
 	m.fill(tb, "before", 5)
 	before := m.ids[inFirefox]

@@ -276,3 +276,10 @@ func (tb *firefoxTab) perform(device object) {
 	tb.t.Helper()
 	tb.browser.call("input.performActions", object{"context": tb.id, "actions": []object{device}}, nil)
 }
+
+// clickToOpen clicks an element, and returns the tab that it opens.
+func (tb *firefoxTab) clickToOpen(target locator) *firefoxTab {
+	f := tb.browser
+	f.t.Helper()
+	return f.adopt(newTab(f.t, f.contexts, func() { target.click() }))
+}

@@ -21,7 +21,14 @@ type firefoxRoom struct {
 
 func startFoxRoom(t testing.TB) *firefoxRoom {
 	t.Helper()
-	r := &firefoxRoom{firefox: startFirefox(t), cluster: newCluster[*firefoxTab](t), t: t, server: startServer(t)}
+	return startFoxRoomWith(t, nil)
+}
+
+// startFoxRoomWith is like startFoxRoom, with further preferences.
+func startFoxRoomWith(t testing.TB, prefs map[string]any) *firefoxRoom {
+	t.Helper()
+	r := &firefoxRoom{firefox: startFirefoxWith(t, prefs), cluster: newCluster[*firefoxTab](t), t: t,
+		server: startServer(t)}
 	r.openTab = func() *firefoxTab { return r.open(r.server.url) }
 	return r
 }
@@ -62,7 +69,7 @@ func (r *firefoxRoom) checkBrowserLog() {
 func TestFirefoxThreeTabs(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	r := startFoxRoom(t)
+	r := startFoxRoomWith(t, withRealTimeouts)
 	tabs := r.openTabs(3)
 	waitTrue(t, tabs[0], "storage without files", spreadTimeout, `tabraft.state().storage.kind !== "file"`)
 	r.checkBrowserLog()

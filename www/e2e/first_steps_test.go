@@ -5,7 +5,6 @@ package e2e
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 
 	"github.com/chromedp/chromedp/kb"
@@ -17,34 +16,19 @@ func followTourToLessons(t *testing.T, first *tab) *tab {
 	c.transport = byBroadcast
 	open := func(from *tab, button, label string) *tab {
 		t.Helper()
-		from.front()
 		opened := from.clickToOpen(from.find(button).named(label))
 		opened.front()
 		return opened
 	}
 	second := open(first, "body.up tabraft-welcome .primary", "Open another tab")
 	c.waitCluster(2, first, second)
-	// In slow motion, a busy machine causes no elections of its own, during which the tour hides its button.
-	slowDown(t, 8, []*tab{first, second})
-	c.waitCluster(2, first, second)
 	tb := open(second, tourButton, "Open another tab")
 	tabs := []*tab{first, second, tb}
-	c.waitCluster(3, tabs...)
+	leader := c.waitCluster(3, tabs...)
 	tb.find(tourButton).named("put color green").click()
 
 	tb.find(tourStep).wantText("Close the leader's tab")
-	var leader *tab
-	waitFor(t, "a ★ in a title", leadTimeout, func() error {
-		at := slices.IndexFunc(tabs, func(tb *tab) (hasStar bool) {
-			tb.eval(`document.title.startsWith("★")`, &hasStar)
-			return hasStar
-		})
-		if at < 0 {
-			return fmt.Errorf("there is none")
-		}
-		leader = tabs[at]
-		return nil
-	})
+	waitTrue(t, leader, "a ★ in the title", spreadTimeout, `document.title.startsWith("★")`)
 	leader.close()
 	tabs = except(tabs, leader)
 	tb = tabs[0]
@@ -58,6 +42,7 @@ func followTourToLessons(t *testing.T, first *tab) *tab {
 	tb = open(tb, tourButton, "Open another tab")
 	tabs = append(tabs, tb)
 	c.waitCluster(3, tabs...)
+	slowDown(t, 8, tabs) // in place of the grace period, which a partition ends
 	tb.find(tourButton).named("Cut off ").click()
 	tb.find(tourStep).wantText(" elected ")
 	tb.find(tourButton).named("Heal the partition").click()
@@ -79,7 +64,7 @@ func followLessonToLab(t *testing.T, tb *tab) {
 			return nil
 		}
 		if label != "" {
-			tb.eval(`document.querySelector(".tasks .primary").focus()`, nil)
+			pressTabUntil(t, tb, ".tasks .primary")
 			tb.press(" ") // unlike Enter, it does not follow the link that gets the focus at the end
 		}
 		return fmt.Errorf("the button is %q", label)
@@ -125,7 +110,7 @@ func solveFirstGap(t *testing.T, tb *tab) {
 	wantShown(t, tb, false, append(besidesTheGap, otherFiles)...)
 	tb.find("lab-tests").button("Show the tests").click()
 	wantShown(t, tb, true, besidesTheGap...)
-	tb.find(".files [aria-selected=true]").named("").click()
+	tb.find(".files [aria-selected=true]").click()
 	wantShown(t, tb, true, otherFiles)
 
 	tb.find(".gaps").button("2").click()

@@ -88,16 +88,8 @@ func TestInviteLinkOfLocalhostWorksElsewhere(t *testing.T) {
 	needPrivateNetwork(t)
 	r := newRoom(t, startServerAt(t, ""), browserOptions{})
 	host := r.openTabs(1)[0]
-	host.front()
-	var link string
-	host.eval(`[...document.querySelectorAll("tabraft-room button")].find((b) => b.textContent === "Invite").click()`, nil)
-	waitFor(t, "the invite link", spreadTimeout, func() error {
-		host.eval(`document.querySelector("tabraft-invite dialog[open] output")?.textContent ?? ""`, &link)
-		if link == "" {
-			return fmt.Errorf("the dialog shows no link")
-		}
-		return nil
-	})
+	host.find("tabraft-room").button("Invite").click()
+	link := host.find("tabraft-invite output").wantText("#room=")
 	if strings.Contains(link, "localhost") || strings.Contains(link, "127.0.0.1") {
 		t.Fatalf("the link is %s", link)
 	}
@@ -112,8 +104,8 @@ func TestInviteLinkOfLocalhostWorksElsewhere(t *testing.T) {
 
 	// After the link changes, both pages have the new one, and a reloaded tab stays in the room.
 	before, id := host.state().Room.Link, guest.state().ID
-	host.front()
-	host.eval(`document.querySelector("tabraft-invite details button").click()`, nil)
+	host.button("Did the link reach the wrong people?").click()
+	host.button("Make a new link").click()
 	host.find("tabraft-invite").wantText("This is the new link.")
 	waitFor(t, "the new link", identityTimeout, func() error {
 		_, key, _ := strings.Cut(host.state().Room.Link, "#")
@@ -145,7 +137,7 @@ func TestServerThatCrashedBeforeANewLinkReturns(t *testing.T) {
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)
 	tabs[2].eval("tabraft.crash()", nil)
-	waitFor(t, "a new link", leadTimeout, func() error { return tabs[0].tryEval("tabraft.newLink()", nil) })
+	tabs[0].eval("tabraft.newLink()", nil)
 	tabs[2].eval("tabraft.restart()", nil)
 	r.waitCluster(3, tabs...)
 }

@@ -26,12 +26,12 @@ type fleet struct {
 	load     *load // nil if no clients run
 }
 
-// startFleet starts a server and n browsers.
+// startFleet starts a server and n browsers, whose tabs have the real election timeout.
 func startFleet(t testing.TB, n int) *fleet {
 	t.Helper()
 	f := &fleet{cluster: newCluster[*tab](t), t: t, server: startServer(t), monitor: newMonitor(t)}
 	for range n {
-		f.browsers = append(f.browsers, startBrowser(t, browserOptions{}))
+		f.browsers = append(f.browsers, startBrowser(t, browserOptions{realTimeouts: true}))
 	}
 	return f
 }

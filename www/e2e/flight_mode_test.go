@@ -27,7 +27,7 @@ const (
 func TestFlightMode(t *testing.T) {
 	tier.Nightly(t)
 	back := flightMode(t)
-	r := startRoom(t, browserOptions{})
+	r := startRoom(t, browserOptions{realTimeouts: true})
 	r.transport, r.inject = byBroadcast, withoutSTUN
 	tabs := r.openTabs(3)
 	w, l := newMonitor(t), startLoad(t, "", 1, 20*time.Millisecond)
@@ -79,7 +79,7 @@ func TestFlightMode(t *testing.T) {
 // network returns.
 func TestFirefoxFlightMode(t *testing.T) {
 	tier.Nightly(t)
-	r := startFoxRoom(t)
+	r := startFoxRoomWith(t, withRealTimeouts)
 	tabs := r.openTabs(2)
 	back := flightMode(t)
 	waitTrue(t, tabs[0], "Firefox to be offline", fallbackTimeout, `!navigator.onLine`)

@@ -2,14 +2,11 @@ package e2e
 
 import (
 	"fmt"
-	"net/http"
-	"net/url"
 	"regexp"
 	"strings"
 	"testing"
 
 	"tabraft/raft/testkit/doctest"
-	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
 
@@ -26,33 +23,6 @@ func TestMachineGuide(t *testing.T) {
 		assert.deepEqual(next.state, { price: 10, bidder: cluster.state().id, closed: false })
 		await assert.rejects(next.dispatch({ price: 9 }), /Bid more than 10/)
 		await outer.close()`)
-}
-
-// pageWith serves a page that runs the result of script() as a module, and returns the page's address. The module can
-// import "tabraft". When the module has finished, its variable cluster is exposed as window.tabraft.
-func pageWith(t *testing.T, script func() string) string {
-	t.Helper()
-	mux := http.NewServeMux()
-	mux.Handle("/", http.FileServer(http.Dir("../../build/npm")))
-	mux.HandleFunc("/{$}", func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprintf(w, `<!doctype html><meta charset="utf-8">
-			<script type="importmap">{"imports": {"tabraft": "./tabraft.js"}}</script>
-			<script type="module">%s; window.tabraft = cluster</script>`, script())
-	})
-	return below(t, "/app", mux)
-}
-
-// acceptPages restarts a signaling server so that it accepts the origins of the given pages.
-func acceptPages(signaling *server, pages ...string) {
-	var origins []string
-	for _, page := range pages {
-		address, err := url.Parse(page)
-		must.Succeed(signaling.t, err)
-		origins = append(origins, "http://"+address.Host)
-	}
-	signaling.stop()
-	signaling.flags = []string{"-origin", strings.Join(origins, ",")}
-	signaling.start()
 }
 
 func TestJavaScriptOfTheREADME(t *testing.T) {
@@ -143,7 +113,7 @@ func TestSearchOfTheManual(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	tb := startBrowser(t, browserOptions{}).open(staticFiles(t) + "docs/operate/cluster/")
-	waitTrue(t, tb, "the search field", loadTimeout, `document.querySelector("manual-search input") !== null`)
+	tb.field("Search the manual").wantCount(1)
 	tb.press("/guarantees")
 	tb.find("#search-results").wantText("Guarantees and failure model")
 	tb.press("\r")

@@ -39,7 +39,7 @@ type windowed[T browserTab[T]] struct {
 }
 
 func inChromiumWindow(t *testing.T) windowed[*tab] {
-	return window(startRoom(t, browserOptions{flags: intensive}))
+	return window(startRoom(t, browserOptions{realTimeouts: true, flags: intensive}))
 }
 
 func window(r *room) windowed[*tab] {
@@ -48,7 +48,7 @@ func window(r *room) windowed[*tab] {
 }
 
 func inFirefoxWindow(t *testing.T) windowed[*firefoxTab] {
-	r := startFoxRoom(t)
+	r := startFoxRoomWith(t, withRealTimeouts)
 	return windowed[*firefoxTab]{&r.cluster, (*firefoxTab).process, func() int { return r.life.cmd.Process.Pid }}
 }
 

@@ -47,7 +47,7 @@ func (w windowed[T]) workHidden(d time.Duration, problem string) {
 func TestHiddenTabs(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	window(startRoom(t, browserOptions{display: startDisplay(t)})).workHidden(hiddenFor, "")
+	window(startRoom(t, browserOptions{realTimeouts: true, display: startDisplay(t)})).workHidden(hiddenFor, "")
 }
 
 func TestFirefoxHidden(t *testing.T) {

@@ -98,7 +98,7 @@ func TestRecoveryGuideInReact(t *testing.T) {
 	add := func(tb *tab, item string) {
 		t.Helper()
 		sees(tb, "List:")
-		tb.eval(fmt.Sprintf(`document.querySelector("input").value = %q`, item), nil)
+		tb.field("Item").fill(item)
 		tb.button("Add").click()
 		sees(tb, item)
 	}
@@ -137,7 +137,6 @@ func TestRecoveryGuideInReact(t *testing.T) {
 	sees(guest, rows[5][1])
 	guest.reload()
 	sees(guest, rows[5][1])
-	waitTrue(t, guest, "a quorum", gatherTimeout, `document.querySelector("form button:enabled") !== null`)
 	add(guest, "Sunday")
 	sees(host, "List: Monday, Friday, Saturday, Sunday")
 }
@@ -179,7 +178,7 @@ func TestGuestThatOnlyLookedJoinsTheHost(t *testing.T) {
 func TestFrozenTabBlocksNobody(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	home := startBrowser(t, browserOptions{})
+	home := startBrowser(t, browserOptions{realTimeouts: true})
 	for _, quorum := range []string{"fixed", "dynamic", "host"} {
 		page := pageWith(t, func() string {
 			return fmt.Sprintf(`import { join } from "tabraft"

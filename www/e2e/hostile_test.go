@@ -83,7 +83,7 @@ const maxElections = 5
 // Hostile peers with the room's key run every attack except flooding against every tab. The cluster keeps committing.
 func TestHostilePeersAttack(t *testing.T) {
 	tier.Nightly(t)
-	r := startRoom(t, browserOptions{})
+	r := startRoom(t, browserOptions{realTimeouts: true})
 	tabs := r.openTabs(3)
 	before := r.waitCluster(3, tabs...).state()
 	r.open(blank).front() // hides the cluster's pages, so that they use no CPU time to draw
@@ -118,7 +118,7 @@ func TestHostilePeersAttack(t *testing.T) {
 func TestHostilePeerFloods(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
-	r := startRoom(t, browserOptions{})
+	r := startRoom(t, browserOptions{realTimeouts: true})
 	tabs := r.openTabs(3)
 	before := r.waitCluster(3, tabs...).state()
 	r.open(blank).front()

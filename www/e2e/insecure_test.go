@@ -12,12 +12,12 @@ import (
 // OPFS or brotli.
 
 // startInsecureRoom is startRoom with a page that is not a secure context.
-func startInsecureRoom(t *testing.T) *room {
+func startInsecureRoom(t *testing.T, options browserOptions) *room {
 	t.Helper()
 	needPrivateNetwork(t)
 	s := startServerAt(t, "")
 	s.url = "http://" + lanAddress + ":" + s.port + "/"
-	return newRoom(t, s, browserOptions{})
+	return newRoom(t, s, options)
 }
 
 // checkInsecureContext checks that the page has none of the features of a secure context, and downloads its program
@@ -43,7 +43,7 @@ func checkInsecureContext(t *testing.T, tb *tab) {
 func TestPlainHTTP(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	r := startInsecureRoom(t)
+	r := startInsecureRoom(t, browserOptions{})
 	tabs := r.openTabs(3)
 	checkInsecureContext(t, tabs[0])
 	w, l := newMonitor(t), startLoad(t, "", 3, 50*time.Millisecond)
@@ -89,7 +89,7 @@ func TestPlainHTTP(t *testing.T) {
 func TestPlainHTTPTenTabsAtOnce(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
-	r := startInsecureRoom(t)
+	r := startInsecureRoom(t, browserOptions{})
 	before := r.openTen()
 	r.browser.kill()
 	r.again()
@@ -103,7 +103,7 @@ func TestPlainHTTPTenTabsAtOnce(t *testing.T) {
 func TestPlainHTTPStoppedTab(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
-	r := startInsecureRoom(t)
+	r := startInsecureRoom(t, browserOptions{realTimeouts: true})
 	tabs := r.openTabs(3)
 	w := newMonitor(t)
 	for _, tb := range tabs {

@@ -14,14 +14,12 @@ const inSight = `
 		[top + 2, bottom - 2].every((y) => element.contains(document.elementFromPoint((left + right) / 2, y)));
 	const shown = (selector) => [...document.querySelectorAll(selector)].find((e) => e.checkVisibility());`
 
-// followButton presses the primary button if it and the picture are in sight. It is true at the end of the lesson.
-const followButton = `(() => {` + inSight + `
+// stepIsInSight is true if the primary button and the picture are in sight, or if the lesson has ended.
+const stepIsInSight = `(() => {` + inSight + `
 	const button = shown(".tasks .step"), picture = shown("stage-scene > :first-child");
 	if (!button) return true;
 	if (!seen(button)) return "the button is not in sight";
-	if (!seen(picture)) return "the picture is not in sight";
-	button.click();
-	return button.textContent;
+	return seen(picture) || "the picture is not in sight";
 })()`
 
 // answerIsInSight is true if the verdict, the two first lines of the explanation, the picture and the next link are in
@@ -48,8 +46,8 @@ func TestLessonsFitPhones(t *testing.T) {
 			what := fmt.Sprintf("lesson %d at %d×%d", nth, size[0], size[1])
 			tb.find(".which").wantText(fmt.Sprintf("Lesson %d of 15", nth))
 			tb.eval(`stage.speed = 2`, nil)
-			tb.find(".choices button").click()
-			waitTrue(t, tb, what+" to end", stageTimeout, followButton)
+			tb.find(".choices button").nth(0).click()
+			playLesson(t, tb, what, stepIsInSight)
 			waitTrue(t, tb, "the answer of "+what, spreadTimeout, answerIsInSight)
 			if nth == 2 && size[0] == 360 { // a caption that appears late makes the picture higher
 				tb.eval(`document.querySelector(".stage").appendChild(document.createElement("hr"))

@@ -6,77 +6,13 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/testkit/must"
-	"tabraft/raft/testkit/tier"
-
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/network"
+
+	"tabraft/raft/testkit/tier"
 )
 
-// stageTimeout bounds an election in the simulator on a busy machine. At the page's initial speed it takes 3 to 8
-// seconds.
-const stageTimeout = 60 * time.Second
-
-// stageHas waits until a JavaScript condition is true. In the condition, s is window.stage.state().
-func stageHas(t *testing.T, tb anyTab, what, condition string) {
-	t.Helper()
-	waitTrue(t, tb, what, stageTimeout, fmt.Sprintf(`(() => {
-		const s = window.stage?.state();
-		return s && (%s) || (JSON.stringify(s?.servers.map((x) => [x.up, x.role, x.term])) ?? "no stage");
-	})()`, condition))
-}
-
-// stageState returns the simulator's whole state.
-func (tb *tab) stageState() string {
-	var state string
-	tb.eval(`JSON.stringify(stage.state())`, &state)
-	return state
-}
-
-// stageLeads is a condition for stageHas: there is a leader that all servers follow.
-const stageLeads = `s.servers.some((x) => x.up && x.role === "leader" && s.servers.every((y) => !y.up || y.leader === x.id))`
-
-// stopFirstLeader does what the first lesson asks for: it stops the leader with two clicks, and
-// another server takes over.
-func stopFirstLeader(t *testing.T, tb anyTab) {
-	t.Helper()
-	stageHas(t, tb, "a first leader", stageLeads)
-	waitTrue(t, tb, "the next frame", spreadTimeout, `!!document.querySelector("cluster-ring [data-role=leader]")`)
-	tb.find(`cluster-ring [data-role=leader] .disc`).click()
-	tb.find("stage-scene .menu").wantText("Stop")
-	tb.find(`stage-scene .menu button`).click()
-	tb.press("++")
-	tb.find("stage-scene [data-caption]").wantText("with votes from")
-	stageHas(t, tb, "a pause at the election", `!stage.playing && s.servers.some((x) => x.up && x.role === "leader")`)
-	tb.eval(`stage.play()`, nil)
-	stageHas(t, tb, "another leader", `s.servers.some((x) => !x.up) && `+stageLeads)
-	waitTrue(t, tb, "two goals to tick", spreadTimeout, `document.querySelectorAll(".goals [data-done]").length === 2`)
-}
-
-// waitInSight waits until the center of every matching element is on screen and not covered.
-func waitInSight(t *testing.T, tb *tab, selector string) {
-	t.Helper()
-	waitTrue(t, tb, "everything to be in sight", spreadTimeout, fmt.Sprintf(`(() => {
-		const hidden = [...document.querySelectorAll(%q)].filter((e) => {
-			const box = e.getBoundingClientRect(), top = document.elementFromPoint((box.left + box.right) / 2, (box.top + box.bottom) / 2);
-			return box.width > 0 && !(top && (e.contains(top) || top.contains(e)));
-		});
-		return hidden.length === 0 || hidden.map((e) => e.textContent || e.title);
-	})()`, selector))
-}
-
-// wantWhole waits until there are matching elements, and neither the window nor a scrolling parent cuts one off.
-func wantWhole(t *testing.T, tb *tab, selector string) {
-	t.Helper()
-	waitTrue(t, tb, selector+" to be whole", spreadTimeout, fmt.Sprintf(`(() => {
-		const all = [...document.querySelectorAll(%q)];
-		const cut = all.filter((e) => {
-			const { left, right, top, bottom } = e.getBoundingClientRect();
-			return [top + 2, bottom - 2].some((y) => !e.contains(document.elementFromPoint((left + right) / 2, y)));
-		});
-		return (all.length > 0 && cut.length === 0) || cut.map((e) => e.textContent || e.title);
-	})()`, selector))
-}
+const traceRows = ".trace [role=option]"
 
 // A reader on a phone does the first lesson, steps back and forward, and shares a link to the current moment.
 func TestLearnPage(t *testing.T) {
@@ -87,7 +23,7 @@ func TestLearnPage(t *testing.T) {
 	tb := b.open(s.url + "learn/")
 	tb.view(390, 664, "light") // a phone's screen without the browser's bars
 	stageHas(t, tb, "a first leader", stageLeads)
-	tb.find(".choices button").click()
+	tb.find(".choices").button("The server with the lowest ID").click()
 	stopFirstLeader(t, tb)
 	tb.find(".why").wantText("Not quite")
 	waitInSight(t, tb,
@@ -134,11 +70,10 @@ func TestLearnPage(t *testing.T) {
 		tb.find("stage-scene .said").wantText("S0 leads")
 	})
 	t.Run("the trace has the lesson's own steps, and a click on one rewinds", func(t *testing.T) {
-		tb.find(".tools").button("Details").within(labBuildTimeout).click()
+		tb.find(".tools").button("Details").click()
 		waitTrue(t, tb, "a trace without the last lesson", spreadTimeout, `(({ textContent: steps }) =>
 			steps.includes("S0 receives") && !steps.includes("disconnected"))(document.querySelector(".trace"))`)
-		tb.eval(`[...document.querySelectorAll(".trace [role=option]")]
-			.find((row) => row.textContent.includes("becomes leader")).click()`, nil)
+		tb.find(traceRows).named(nameWith(t, tb, traceRows, "becomes leader")).click()
 		stageHas(t, tb, "the election",
 			`!stage.playing && s.servers[0].role === "leader" && s.servers[1].leader === null`)
 	})
@@ -149,16 +84,15 @@ func TestLearnPage(t *testing.T) {
 		waitTrue(t, tb, "the second election to be tagged as the violation", spreadTimeout,
 			`[...document.querySelectorAll(".trace [role=option]")]
 				.some((row) => /Violation.*becomes leader/.test(row.textContent))`)
-		waitTrue(t, tb, "the playhead to reach the violation", spreadTimeout,
-			`!document.querySelector("stage-scene .broken").hidden`)
+		tb.find("stage-scene .broken").wantCount(1) // the playhead has reached the violation
 		tb.find("cluster-logs [data-cut][data-role=leader] button").wantText("leader")
-		tb.find(".tasks").button("Start over").within(labBuildTimeout).click()
+		tb.find(".tasks").button("Start over").click()
 		stageHas(t, tb, "the lesson to start over", `stage.playing`)
-		tb.find(".tasks").button("Change in two steps").within(labBuildTimeout).click()
+		tb.find(".tasks").button("Change in two steps").click()
 		tb.find("stage-scene [data-caption]").wantText("Joint consensus")
 		tb.find(".quorums").wantText("/3 ✓")
 		tb.find(".quorums").wantText("/5 ✓")
-		tb.find(".tasks").button("Continue").within(labBuildTimeout).click()
+		tb.find(".tasks").button("Continue").click()
 		tb.find("stage-scene [data-caption]").wantText("five voters")
 		tb.find("stage-controls .play").click()
 		for _, label := range []string{"old", "joint", "new"} {
@@ -169,11 +103,11 @@ func TestLearnPage(t *testing.T) {
 	t.Run("a server's menu opens from the logs", func(t *testing.T) {
 		tb.eval(`void (location.hash = "15")`, nil)
 		tb.find(".which").wantText("Lesson 15")
-		tb.find(".tasks").button("Skip the question").within(labBuildTimeout).click()
+		tb.find(".tasks").button("Skip the question").click()
 		tb.find(".tasks .primary").click()
 		tb.find("stage-scene cluster-logs").wantText("snapshot up to 5: x=3, term 2")
 		tb.find("cluster-logs [data-role=down] button").click()
-		tb.find("stage-scene .menu button").click()
+		tb.find("stage-scene .menu").button("Restart").click()
 		tb.find(".trace").wantText("installs it")
 	})
 	t.Run("a broken rule stops the world until one goes back", func(t *testing.T) {
@@ -182,8 +116,8 @@ func TestLearnPage(t *testing.T) {
 		tb.eval("stage.run(`bug read-at-once\nread 1`).catch(() => {})", nil)
 		tb.find("stage-scene .broken").wantText("Fresh reads")
 		tb.find("stage-scene .broken button").click()
-		waitTrue(t, tb, "the world to go on", spreadTimeout,
-			`stage.playing && document.querySelector("stage-scene .broken").hidden`)
+		tb.find("stage-scene .broken").wantCount(0)
+		stageHas(t, tb, "the world to go on", `stage.playing`)
 	})
 	t.Run("a goal stays reached after a reload, until one starts over", func(t *testing.T) {
 		tb.eval(`void (location.hash = "13")`, nil)
@@ -240,10 +174,9 @@ func TestReloadKeepsTheScenario(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	tb := startBrowser(t, browserOptions{}).open(startServer(t).url + "learn/")
-	const ready = `document.querySelector(".which") !== null`
 	const shown = `JSON.stringify([stage.playing, stage.goals().map(({ done }) => done), stage.opened.text,
 		stage.timeline.events.length, stage.state()])`
-	waitTrue(t, tb, "the page", stageTimeout, ready)
+	tb.find(".which").wantCount(1)
 	for _, script := range []string{
 		`await stage.open("#s=");
 		await stage.run("new 1 2 3 timeout=150ms seed=7\nplay 1s\ncrash 1\nplay 1s");
@@ -265,13 +198,21 @@ func TestReloadKeepsTheScenario(t *testing.T) {
 		var was, is string
 		tb.eval("(async () => {"+script+"; await stage.step(0); return "+shown+"})()", &was)
 		tb.reload()
-		waitTrue(t, tb, "the page", stageTimeout, ready)
+		tb.find(".which").wantCount(1)
 		tb.eval(shown, &is)
 		if is != was {
 			t.Errorf("after %s it was\n%.500s\nand is\n%.500s", script, was, is)
 		}
 	}
 }
+
+// hasOneNextStep is true if a lesson shows one picture and one primary button, which is in the window.
+const hasOneNextStep = `(() => {
+	const shown = (selector) => [...document.querySelectorAll(selector)].filter((e) => e.checkVisibility());
+	const buttons = shown("main .primary, .narration button, .end:not([data-again]) .next");
+	if (buttons.length !== 1 || shown("cluster-ring, cluster-logs, .trace").length !== 1) return "not one";
+	return buttons[0].getBoundingClientRect().bottom <= innerHeight || "below the window";
+})()`
 
 // Every lesson opens by its position, by its id, from a gap, from the picker, by "Next lesson" and by a shared link. At
 // each step it shows one picture and one primary button, which is in a phone's window and leads to its end. Before the
@@ -290,14 +231,19 @@ func TestEveryLessonOpensAndPlays(t *testing.T) {
 		tb.find(".which").wantText(title)
 		var shared string
 		tb.eval(`stage.link()`, &shared)
-		for _, route := range []string{
-			fmt.Sprintf("location.hash = %q", shared), fmt.Sprintf(`location.hash = "lesson=%d"`, id),
-			fmt.Sprintf(`location.hash = "lesson=%d&gap=1"`, id),
-			fmt.Sprintf(`document.querySelectorAll(".lessons a")[%d].click()`, i),
+		goTo := func(hash string) { tb.eval(fmt.Sprintf("void (location.hash = %q)", hash), nil) }
+		for _, open := range []func(){
+			func() { goTo(shared) },
+			func() { goTo(fmt.Sprintf("lesson=%d", id)) },
+			func() { goTo(fmt.Sprintf("lesson=%d&gap=1", id)) },
+			func() {
+				tb.find(".lessons summary").click()
+				tb.find(".lessons a").nth(i).click()
+			},
 		} {
-			tb.eval(`void (location.hash = "s=")`, nil)
+			goTo("s=")
 			tb.find(".which").wantText("A scenario")
-			tb.eval("void ("+route+")", nil)
+			open()
 			tb.find(".which").wantText(title)
 		}
 		tb.view(1366, 657, "light")
@@ -305,19 +251,11 @@ func TestEveryLessonOpensAndPlays(t *testing.T) {
 		tb.find(".tasks .primary").wantText("Skip the question")
 		tb.view(390, 664, "light")
 		waitInSight(t, tb, ".tasks legend, .choices button")
-		waitTrue(t, tb, title+" to end", stageTimeout, `(() => {
-			const shown = (selector) => [...document.querySelectorAll(selector)].filter((e) => e.checkVisibility());
-			const buttons = shown("main .primary, .narration button, .end:not([data-again]) .next");
-			if (buttons.length !== 1 || shown("cluster-ring, cluster-logs, .trace").length !== 1) return "not one";
-			if (buttons[0].getBoundingClientRect().bottom > innerHeight) return "below the window";
-			if (buttons[0].matches(".next")) return true;
-			buttons[0].click();
-			return buttons[0].textContent;
-		})()`)
+		playLesson(t, tb, title, hasOneNextStep)
 		waitTrue(t, tb, "no tick for the skipped question", spreadTimeout,
 			`getComputedStyle(document.querySelector(".choices [data-right]"), "::before").content === '"→"'`)
 		if i+1 < len(ids) {
-			tb.eval(`document.querySelector(".end .next").click()`, nil)
+			tb.find(".end .next").click()
 		}
 	}
 	// Chromium ignores a page's navigations after 200 in 10 s, so with more this test would fail on a fast machine.
@@ -331,13 +269,13 @@ func TestLessonAfterOtherMoves(t *testing.T) {
 	tb := startBrowser(t, browserOptions{}).open(startServer(t).url + "learn/#10")
 	tb.find(".which").wantText("Lesson 10")
 	tb.view(390, 664, "light")
-	tb.find(".choices button").click()
+	tb.find(".choices button").nth(0).click()
 	t.Run("a dead end is explained in sight, and Start over leaves it", func(t *testing.T) {
-		tb.find(".tasks").button("Hint").within(labBuildTimeout).click()
+		tb.find(".tasks").button("Hint").click()
 		tb.eval(`stage.run("heal 1")`, nil)
 		tb.find(".tasks .primary").wantText("Start over")
 		const shown = ".hint:not(:empty, [hidden])"
-		must.Succeed(t, countOf(tb, shown, 1))
+		tb.find(shown).wantCount(1)
 		wantWhole(t, tb, shown)
 		tb.find(".tasks .primary").click()
 		tb.find(".tasks .primary").wantText("Read from S0")
@@ -345,7 +283,7 @@ func TestLessonAfterOtherMoves(t *testing.T) {
 	tb.view(windowWidth, windowHeight, "light")
 	t.Run("a violation locks the rules, and stays in its lesson", func(t *testing.T) {
 		for _, label := range []string{"Read from S0", "Answer reads immediately", "Read from S0 again"} {
-			tb.find(".tasks").button(label).within(labBuildTimeout).click()
+			tb.find(".tasks").button(label).click()
 		}
 		tb.find("stage-scene .broken").wantText("Fresh reads")
 		waitTrue(t, tb, "a locked checkbox", spreadTimeout, `document.querySelector(".flaws :checked").disabled`)
@@ -360,9 +298,9 @@ func TestLessonAfterOtherMoves(t *testing.T) {
 	t.Run("a link that is too long for a QR code is shared without one", func(t *testing.T) {
 		const incompressible = `crypto.getRandomValues(new BigUint64Array(400)).join("")`
 		tb.eval(`stage.pause(), stage.run("propose leader " + `+incompressible+`)`, nil)
-		tb.find(".tools").button("Share").within(labBuildTimeout).click()
+		tb.find(".tools").button("Share").click()
 		tb.find("dialog.share").wantText("Link to this moment")
-		tb.find("dialog.share").button("Done").within(labBuildTimeout).click()
+		tb.find("dialog.share").button("Done").click()
 	})
 	t.Run("an explanation links to the story that it names", func(t *testing.T) {
 		const steps = "cut 1\nplay 400ms\npropose 1 x=1\npropose leader x=2\nheal\nplay 1s"

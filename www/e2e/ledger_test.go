@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/testkit/must"
 	"tabraft/signaling/client"
 )
 
@@ -38,15 +37,6 @@ func startFriend(t *testing.T, signaling *server) (rooms []client.Room) {
 			.then(({ join }) => join({ room: "new", quorum: "dynamic" })).then((c) => c.state().room.link)`))
 	}
 	return rooms
-}
-
-// roomOfLink evaluates an expression that has an invitation as its value.
-func roomOfLink(tb *tab, expression string) client.Room {
-	var link string
-	tb.eval(expression, &link)
-	room, err := client.ParseFragment(link)
-	must.Succeed(tb.browser.t, err)
-	return room
 }
 
 // visit waits until a page works in a room, writes there as its user, and records all of the page's new writes.

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"fmt"
 	"testing"
 
 	"github.com/chromedp/chromedp/kb"
@@ -17,53 +16,39 @@ func TestLessonInRealTabs(t *testing.T) {
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	teacher := r.open(r.server.url + "?lesson=6")
+	r.waitCluster(1, teacher) // so this tab leads
 	tabs := []*tab{teacher, r.openTab(), r.openTab()}
 	r.waitCluster(3, tabs...)
 	teacher.front()
 	step := func(n int) {
 		t.Helper()
-		waitTrue(t, teacher, fmt.Sprintf("step %d of the lesson", n), gatherTimeout,
-			fmt.Sprintf(`document.querySelectorAll("tabraft-lesson li[data-done]").length === %d`, n-1))
+		teacher.find("tabraft-lesson li[data-done]").wantCount(n - 1)
 	}
-	press := func() { teacher.eval(`document.querySelector("tabraft-lesson button.primary").click()`, nil) }
-	sign := func(tb *tab, wants string) {
-		t.Helper()
-		tb.front()
-		waitTrue(t, tb, fmt.Sprintf("the sign %q", wants), gatherTimeout, fmt.Sprintf(`(() => {
-			const { innerText } = document.querySelector("tabraft-banner .taught"), wants = %q;
-			return (wants ? innerText.includes(wants) : innerText === "") || innerText;
-		})()`, wants))
-	}
-	// The lesson isolates the leader, which does not notice. On a busy computer, another tab may take over at any time
-	// before that. The lesson then goes back, so press either of these two buttons. The page was hidden, so it may
-	// still show that of the first step, which would open a fourth tab.
-	waitTrue(t, teacher, "this tab to be an isolated leader", gatherTimeout, `(() => {
-		if (document.querySelectorAll("tabraft-lesson li[data-done]").length === 3) return true;
-		const button = document.querySelector("tabraft-lesson button.primary"), label = button.textContent;
-		if (label === "Lead" || label.startsWith("Cut off") && label !== window.e2ePressed) button.click();
-		window.e2ePressed = label;
-		return label;
-	})()`)
+	action := teacher.find("tabraft-lesson button.primary")
+	step(3)
+	action.named("Cut off").click() // isolates the leader, which does not notice
+	step(4)
 	waitTrue(t, teacher, "two leaders of different terms", gatherTimeout, `(() => {
 		const terms = tabraft.state().members.filter((m) => m.role === "leader").map((m) => m.term);
 		return terms.length === 2 && terms[0] !== terms[1] || terms;
 	})()`)
 	for _, tb := range tabs {
-		sign(tb, "Without check-quorum")
+		tb.front()
+		tb.find(teachingSettings).wantText("Without check-quorum")
 	}
 	teacher.front()
 	teacher.view(360, 640, "dark")
-	press() // writes through this tab
+	action.click() // writes through this tab
 	step(5)
 	waitTrue(t, teacher, "the write itself to be pending, and room for the servers below the lesson", spreadTimeout,
 		`tabraft.log().then((log) => JSON.stringify(log.at(-1)).includes("writer") &&
 			Math.abs(document.querySelector("tabraft-lesson").getBoundingClientRect().top) < 1)`)
 	look(t, teacher, "phone")
 	teacher.view(windowWidth, windowHeight, "light")
-	press() // heals the partition
+	action.click() // heals the partition
 	step(6)
 	leader := r.waitCluster(3, tabs...)
-	sign(teacher, "")
+	teacher.find(teachingSettings).wantCount(0)
 
 	// Another tab turns on slow motion, and then the leader crashes.
 	watcher := except(tabs, leader)[0]
@@ -104,8 +89,7 @@ func TestLargeTextFitsASmallProjector(t *testing.T) {
 	tb.front()
 	tb.view(1280, 720, "light")
 	const fits = `document.documentElement.scrollHeight <= innerHeight || document.documentElement.scrollHeight`
-	tb.find("tabraft-room").button("More").click()
-	tb.find("tabraft-room").button("Teaching tools").click()
+	openTeachingTools(tb)
 	tb.eval(`tabraft.teach({ checkQuorum: false })`, nil) // adds the banner
 	tb.press("/frobnicate" + kb.Enter)
 	tb.find(answers).wantText("frobnicate")

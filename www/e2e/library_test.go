@@ -151,6 +151,7 @@ func runLibraryWorkload(t *testing.T, s librarySetting) {
 	if s.onIndexedDB {
 		chromium, faults = onIndexedDB, slices.Concat(libraryFaults, takeoverFaults)
 	}
+	chromium.realTimeouts = true // the faults freeze and suspend pages
 	for i := range 3 {
 		r.addDevice(s.withFirefox && i == 1, chromium)
 	}
@@ -168,7 +169,7 @@ func runLibraryWorkload(t *testing.T, s librarySetting) {
 func (r *libraryRun) addDevice(isFirefox bool, chromium browserOptions) {
 	d := &workloadDevice{}
 	if isFirefox {
-		f := startFirefox(r.t)
+		f := startFirefoxWith(r.t, chromium.firefoxPrefs())
 		d.open = func(address string) workloadTab { return f.open(address) }
 	} else {
 		b := startBrowser(r.t, chromium)

@@ -317,7 +317,9 @@ func TestLoneTabShowsTheNewestList(t *testing.T) {
 func TestNewTabLeavesASuspendedTabItsServer(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
-	l := newSharedList(t, "host", withIndexedDB)
+	options := withIndexedDB
+	options.realTimeouts = true
+	l := newSharedList(t, "host", options)
 	guest := l.users[1]
 	l.gather()
 	first, second, third := guest.tabs[0], l.open(guest), l.open(guest)

@@ -12,18 +12,6 @@ import (
 	"tabraft/raft/testkit/tier"
 )
 
-// useList defines window.list in a tab: a state machine whose state is the concatenation of all its actions.
-func useList(tb *tab) {
-	tb.eval(`void (window.list = tabraft.machine("list", { initial: "", reduce: (all, letter) => all + letter }))`, nil)
-}
-
-func wantList(t *testing.T, want string, tabs ...*tab) {
-	t.Helper()
-	for _, tb := range tabs {
-		waitTrue(t, tb, "the state "+want, gatherTimeout, fmt.Sprintf("list.state === %q", want))
-	}
-}
-
 func TestMachineSurvivesItsLeaderAndAllTabs(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -74,8 +62,7 @@ func machineAfterForcedCluster(t *testing.T, tb *tab) {
 	waitTrue(t, tb, "a refusal", spreadTimeout, `list.dispatch("g").then(() => false, () => true)`)
 	tb.find(showMap).click()
 	tb.find(theMap).wantText("Lost in the crash")
-	waitTrue(t, tb, "no count of keys", spreadTimeout,
-		`document.querySelector("tabraft-map .summary").textContent === ""`)
+	tb.find("tabraft-map .summary:not(:empty)").wantCount(0) // no count of keys
 	tb.eval("tabraft.restart()", nil)
 	tb.find(theMap).wantText("1 key")
 	tb.eval(`list.dispatch("h")`, nil)
@@ -130,7 +117,7 @@ func TestPeersKeepAMachine(t *testing.T) {
 func TestBlockedPageGivesUpItsLead(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
-	tabs := startRoom(t, browserOptions{}).openTabs(2)
+	tabs := startRoom(t, browserOptions{realTimeouts: true}).openTabs(2)
 	const lead = `void tabraft.lead("job", ({ signal }) => { window.job = signal; })`
 	tabs[0].eval(lead, nil)
 	waitTrue(t, tabs[0], "the first tab to lead", gatherTimeout, `"job" in window`)

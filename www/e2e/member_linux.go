@@ -18,7 +18,8 @@ import (
 	"tabraft/signaling/client"
 )
 
-// A member is a `tabraft peer` on a host of the simulated internet, driven by the test.
+// A member is a `tabraft peer` on a host of the simulated internet, driven by the test. It has the real election
+// timeout, because these tests are about slow networks.
 type member struct {
 	t       testing.TB
 	name    string

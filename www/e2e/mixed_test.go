@@ -35,16 +35,18 @@ var mixedNames = [...]string{inChromium: "Chromium's tab", inFirefox: "Firefox's
 // nativeID finds the id in the first line of `tabraft peer`.
 var nativeID = regexp.MustCompile(`tabraft peer: this is .* \(([0-9a-f]{16})\)`)
 
-func startMixedRoom(t testing.TB) *mixedRoom {
+// startMixedRoom starts the three servers, with a grace period or with the real election timeout.
+func startMixedRoom(t testing.TB, options browserOptions) *mixedRoom {
 	t.Helper()
 	s := startServer(t)
 	m := &mixedRoom{cluster: newCluster[anyTab](t), server: s,
-		chromium: startBrowser(t, browserOptions{}), firefox: startFirefox(t)}
+		chromium: startBrowser(t, options), firefox: startFirefoxWith(t, options.firefoxPrefs())}
 	m.tabs[inChromium] = m.chromium.open(s.url)
 	waitState(t, "the room", loadTimeout,
 		func(s State) bool { m.link = s.Room.Link; return s.Role == "leader" }, m.tabs[inChromium])
 	m.tabs[inFirefox] = m.firefox.open(m.link)
-	m.native = startPeer(t, m.link)
+	m.native = &nativePeer{t: t, link: m.link, realTimeouts: options.realTimeouts}
+	m.native.begin()
 	m.wait()
 	for i, tb := range m.tabs {
 		m.ids[i] = tb.state().ID
@@ -145,7 +147,7 @@ func (m *mixedRoom) others(who int) []anyTab {
 func TestMixedCluster(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	m := startMixedRoom(t)
+	m := startMixedRoom(t, browserOptions{realTimeouts: true})
 	for who, name := range mixedNames {
 		m.lead(who)
 		for i, tb := range m.tabs {
@@ -230,7 +232,7 @@ func TestMixedCluster(t *testing.T) {
 func TestMixedClusterUnderFaults(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
-	m := startMixedRoom(t)
+	m := startMixedRoom(t, browserOptions{realTimeouts: true})
 	l := startLoad(t, "", 7, clientPause)
 	for _, tb := range m.tabs {
 		l.use(tb.(user), 2)

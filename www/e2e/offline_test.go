@@ -170,10 +170,8 @@ func TestManualOffline(t *testing.T) {
 		tb.navigate(s.url + page[0])
 		tb.find(page[1]).wantText(page[2])
 	}
-	waitTrue(t, tb, "the search field", loadTimeout, `document.querySelector("manual-search input") !== null`)
 	for _, word := range []string{"deadlock", "printf"} {
-		tb.eval(fmt.Sprintf(`((input) => { input.value = %q; input.focus(); input.dispatchEvent(new Event("input")) })(
-			document.querySelector("manual-search input"))`, word), nil)
+		tb.field("Search the manual").fill(word)
 		waitTrue(t, tb, "a result for "+word, loadTimeout, fmt.Sprintf(`[...document.querySelectorAll(".results a")]
 			.some(({ textContent: text }) => text.startsWith("Debug a failure") && `+
 			`text.toLowerCase().includes(%q))`, word))

@@ -108,7 +108,7 @@ func keyboard(t *testing.T, r *room, tb *tab) {
 	tb.find(showMap).click()
 	translate(t, tb)
 	r.acked["colour"] = "blue19"
-	tb.eval(`document.querySelector("#command").focus()`, nil)
+	tb.find("#command").click()
 	tb.press("nonsense")
 	tb.press(kb.Enter)
 	tb.find(answers).wantText("help")
@@ -173,11 +173,10 @@ func textIsNotHTML(t *testing.T, r *room, tb *tab) {
 // After a crash and a restart under load, the log table shows every entry, even entries that the page requested while
 // the server was down.
 func logTableHasNoHoles(t *testing.T, r *room, tb *tab) {
-	tb.eval(`document.querySelector("tabraft-welcome").end()`, nil)
-	tb.find("tabraft-log").wantText("2 internal entries")
-	tb.find("tabraft-log .entry button").click()
+	tb.button("Show this tab's log").click()
+	tb.find("tabraft-log").button("2 internal entries").click()
 	tb.find("tabraft-log").wantText("no-op")
-	tb.find("tabraft-log .fold").click()
+	tb.button("Fold internal entries").click()
 	for range 3 {
 		from := tb.state().LastIndex
 		tb.eval(`(async () => {

@@ -50,7 +50,7 @@ func leaderIsolated[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 func TestLinkOneWay(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
-	r := startRoom(t, browserOptions{})
+	r := startRoom(t, browserOptions{realTimeouts: true})
 	tabs := r.openTabs(3)
 	leader := r.waitCluster(3, tabs...)
 	others := except(tabs, leader)

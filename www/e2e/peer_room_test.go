@@ -14,22 +14,6 @@ import (
 
 // These tests follow the manual's steps for a room with `tabraft peer`.
 
-// joinScript returns a page's script that joins the room of its address.
-func joinScript(signaling *server, quorum string) func() string {
-	return func() string {
-		return fmt.Sprintf(`import { join } from "tabraft"
-			const { room, key } = Object.fromEntries(new URLSearchParams(location.hash.slice(1)))
-			const cluster = await join({ signal: %q, quorum: %q, room, key })`, signaling.url, quorum)
-	}
-}
-
-// waitWritable waits until a page can commit.
-func waitWritable(t *testing.T, tb *tab) *tab {
-	t.Helper()
-	waitTrue(t, tb, "a room that can commit", loadTimeout, "window.tabraft?.state().waiting === null")
-	return tb
-}
-
 // withProgram returns a shell script that finds the program under test as `tabraft`.
 func withProgram(t *testing.T, script string) string {
 	return fmt.Sprintf(`PATH='%s':"$PATH"; %s`, filepath.Dir(program(t)), script)

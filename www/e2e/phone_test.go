@@ -37,10 +37,9 @@ func TestPhoneStartsWithTheLessons(t *testing.T) {
 func TestPhoneNamesItsPausedTabs(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	r := startRoom(t, browserOptions{})
+	r := startRoom(t, browserOptions{realTimeouts: true})
 	first := r.browser.openOnTouchScreen(r.server.url)
-	first.find("body.up tabraft-welcome").wantText("Try tabs anyway")
-	first.find("tabraft-welcome .quiet").click()
+	first.find("body.up tabraft-welcome").button("Try tabs anyway").click()
 	first.find("tabraft-tour .action").wantText("Open another tab")
 	tabs := []*tab{first, r.browser.openOnTouchScreen(first.state().Room.Link)}
 	leader := r.waitCluster(2, tabs...)

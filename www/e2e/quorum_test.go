@@ -11,35 +11,6 @@ import (
 	"tabraft/raft/testkit/tier"
 )
 
-// appWith serves a page that joins a room with a dynamic quorum and then runs the given script. It returns the page's
-// address. The room's signaling server is on another origin, as for a real application.
-func appWith(t *testing.T, script string) string {
-	t.Helper()
-	signaling := startServer(t)
-	page := pageWith(t, func() string {
-		return fmt.Sprintf(`import * as library from "tabraft"
-			const signal = %q, { room, key } = Object.fromEntries(new URLSearchParams(location.hash.slice(1)))
-			let cluster = await library.join({ signal, quorum: "dynamic", room, key })
-			Object.assign(window, { library, current: () => cluster })
-			%s`, signaling.url, script)
-	})
-	signaling.stop()
-	signaling.flags = []string{"-origin", strings.TrimSuffix(page, "/app/")}
-	signaling.start()
-	return page
-}
-
-// waitQuorum waits until every tab can commit and knows a committed configuration with the given number of voters, all
-// of them reachable.
-func waitQuorum(t *testing.T, voters int, tabs ...*tab) {
-	t.Helper()
-	for _, tb := range tabs {
-		waitTrue(t, tb, fmt.Sprint(voters, " voters"), gatherTimeout, fmt.Sprintf(`tabraft.fresh().then(
-			({ waiting, voting, quorum, configuration: c }) => !waiting && voting.quorum !== "fixed" && c.committed &&
-				c.outgoing.length === 0 && quorum.voters === %[1]d && quorum.alive === %[1]d)`, voters))
-	}
-}
-
 func TestRoomsGuide(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -74,8 +45,7 @@ func TestRoomsGuide(t *testing.T) {
 	name := host.state().Name
 	host.close()
 	guest.find("#notice").wantText("Waiting for " + name)
-	waitTrue(t, guest, "the offer to continue", gatherTimeout, "!continueButton.hidden")
-	guest.find("#continueButton").click()
+	guest.button("Continue").click()
 	waitQuorum(t, 1, guest)
 	c.put(guest, "found", "anew")
 	c.waitAcked(guest)
@@ -96,7 +66,9 @@ func TestRoomsGuide(t *testing.T) {
 	waitQuorum(t, 1, host, guest)
 	c.waitAcked(host, guest)
 
-	guest.eval("newGameButton.onclick().then(() => { window.tabraft = current() })", nil)
+	guest.button("New game").click()
+	waitTrue(t, guest, "another cluster", gatherTimeout, "current() !== tabraft")
+	guest.eval("void (window.tabraft = current())", nil)
 	waitQuorum(t, 1, guest)
 	if guest.state().Room.Link == link || guest.get("guest").Value != nil {
 		t.Error("the new room is the old one")
@@ -111,16 +83,6 @@ func TestRoomsGuide(t *testing.T) {
 	}
 }
 
-// wantRejection checks that a promise rejects with an error code.
-func wantRejection(t *testing.T, tb *tab, promise, code string) {
-	t.Helper()
-	var got string
-	tb.eval(promise+`.then(() => "no error", (error) => error.code)`, &got)
-	if got != code {
-		t.Errorf("%s: %s, want %s", promise, got, code)
-	}
-}
-
 // Each device is a separate browser. While the host writes, the guests depart one by one, 3 s apart. Each guest first
 // tries to become the leader.
 func TestGuestsLeaveOneAfterAnother(t *testing.T) {
@@ -132,11 +94,11 @@ func TestGuestsLeaveOneAfterAnother(t *testing.T) {
 		(*tab).close,
 		func(tb *tab) { tb.eval("tabraft.leave()", nil) },
 	}
-	host := startBrowser(t, browserOptions{}).open(appWith(t, ""))
+	host := startBrowser(t, browserOptions{realTimeouts: true}).open(appWith(t, ""))
 	waitQuorum(t, 1, host)
 	tabs, c := []*tab{host}, newCluster[*tab](t)
 	for len(tabs) < devices {
-		tabs = append(tabs, startBrowser(t, browserOptions{}).open(host.state().Room.Link))
+		tabs = append(tabs, startBrowser(t, browserOptions{realTimeouts: true}).open(host.state().Room.Link))
 	}
 	waitQuorum(t, 5, tabs...)
 	host.eval(`void (async () => {

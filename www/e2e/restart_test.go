@@ -28,9 +28,8 @@ func TestBrowserAndServerKilled(t *testing.T) {
 	first.front()
 	first.find(notice).wantText("nothing is lost")
 	first.find("tabraft-ring").wantText("in this tab")
-	first.find("tabraft-banner button").click() // the "New room" button
-	first.find("tabraft-banner button").wantText("Back to room")
-	first.find("tabraft-banner button").click()
+	first.find(notice).button("New room").click()
+	first.find(notice).button("Back to room").click()
 	r.waitAlone(first, 2)
 	r.waitAcked(first)
 	tabs = []*tab{first, r.openTab(), r.openTab()}

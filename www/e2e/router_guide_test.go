@@ -155,7 +155,7 @@ func (w *listWalk) followInvitation() {
 func (w *listWalk) createList() {
 	w.navigate(w.page)
 	inReact.waitForStartPage(w.t, w.tab)
-	w.find("button").click()
+	w.button("New list").click()
 	link := w.tab.find("output").wantText("#room=")
 	room := roomOfLink(w.tab, `document.querySelector("output").textContent`)
 	if want := w.page + w.invitation(room)[1:]; link != want {
@@ -163,8 +163,8 @@ func (w *listWalk) createList() {
 	}
 	w.lists = append(w.lists, room)
 	w.expect(room.Name)
-	w.find("input[name=item]").click()
-	w.press("milk at " + room.Name + "\r")
+	w.field("Item").fill("milk at " + room.Name)
+	w.press("\r")
 	w.tab.find("ul").wantText("milk")
 }
 
@@ -178,7 +178,6 @@ func (w *listWalk) signIn() {
 		fmt.Fprint(response, `<!doctype html><form method="post"><button>Sign in</button></form>`)
 	}))
 	w.leaveBy(fmt.Sprintf("location.href = %q", provider))
-	w.tab.find("form").wantText("Sign in")
-	w.find("form button").click()
+	w.button("Sign in").click()
 	w.expect(w.current)
 }

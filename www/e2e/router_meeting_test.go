@@ -68,7 +68,7 @@ var inReact = framework{
 	followLink: func(tb *tab, to string) {
 		tb.eval(fmt.Sprintf("router.setTarget(%q)", to), nil)
 		waitTrue(tb.t, tb, "the link", loadTimeout, fmt.Sprintf("router.target === %q", to))
-		tb.eval(`document.querySelector("#target").click()`, nil) // a long list pushes it out of the window
+		tb.find("#target").click()
 	},
 }
 
@@ -144,7 +144,7 @@ func (m *meeting) createList(page string) {
 	m.owner.tab, m.owner.isInList = m.owner.browser.open(page), true
 	m.waitForStartPage(m.t, m.owner.tab)
 	m.owner.eval(recordRequests, nil)
-	m.owner.find("button").click()
+	m.owner.button("New list").click()
 	m.invitation = m.owner.find("output").wantText("#room=")
 	m.add(m.owner)
 	waitTrue(m.t, m.owner, "no request for an invitation", spreadTimeout, "window.hasAsked === false")
@@ -164,13 +164,13 @@ func createListWithoutTheProgram(t *testing.T, page string, f framework) {
 	failToCreateList(t, tb)
 
 	block(false)
-	tb.find("button").click()
+	tb.button("New list").click()
 	first := tb.find("output").wantText("#room=")
 
 	block(true)
 	f.followLink(tb, "/")
 	f.waitForStartPage(t, tb)
-	tb.find("button").click()
+	tb.button("New list").click()
 	if second := tb.find("output").wantText("#room="); second == first {
 		t.Errorf("both lists have the invitation %s", first)
 	}
@@ -184,14 +184,14 @@ func createListAfterAnError(t *testing.T, page string, deploy func()) {
 	failToCreateList(t, tb)
 
 	deploy()
-	tb.find("button").click()
+	tb.button("New list").click()
 	tb.find("output").wantText("#room=")
 }
 
 // failToCreateList presses "New list", and waits for an error that names the program.
 func failToCreateList(t *testing.T, tb *tab) {
 	tb.eval(`window.alert = (text) => { window.alerted = text }`, nil)
-	tb.find("button").click()
+	tb.button("New list").click()
 	waitTrue(t, tb, "an error, and a button that works", loadTimeout,
 		`/not created.*tab\.wasm/.test(window.alerted) && !document.querySelector("button").disabled`)
 }
@@ -301,16 +301,9 @@ func (m *meeting) addItem(p *person, text string) {
 
 // submit reports whether the item has appeared in the list, rather than an alert.
 func (m *meeting) submit(p *person, item string) (isShown bool) {
-	waitTrue(m.t, p, "a list that takes "+item, loadTimeout, fmt.Sprintf(`{
-		const input = document.querySelector("input[name=item]"), button = input?.form.querySelector("button:enabled")
-		if (button) {
-			Object.assign(window, { hasAlerted: false, alert: () => { window.hasAlerted = true } })
-			input.value = %q
-			input.dispatchEvent(new Event("input"))
-			button.click()
-		}
-		Boolean(button) || document.querySelector("main").innerText
-	}`, item))
+	p.field("Item").fill(item)
+	p.eval(`void Object.assign(window, { hasAlerted: false, alert: () => { window.hasAlerted = true } })`, nil)
+	p.button("Add").click()
 	shows := fmt.Sprintf(`[...document.querySelectorAll("li")].some((row) => row.textContent === %q)`, item)
 	waitTrue(m.t, p, "the result of "+item, loadTimeout,
 		`document.querySelector("input[name=item]").value === "" && (hasAlerted || `+shows+")")

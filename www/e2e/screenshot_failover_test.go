@@ -37,7 +37,7 @@ type recording struct {
 
 // recordFailover makes the README's animation.
 func recordFailover(t *testing.T) {
-	r := startRoom(t, browserOptions{})
+	r := startRoom(t, browserOptions{realTimeouts: true})
 	rec := &recording{backdrop: r.openWith("about:blank", openOptions{window: true})}
 	rec.backdrop.view(3*paneWidth+4*paneGap, paneTop+paneHeight+paneGap, "light")
 	r.openTab = func() *tab { return r.openWith(r.server.url, openOptions{window: true}) }

@@ -21,13 +21,13 @@ func TestScreenshot(t *testing.T) {
 	tier.Manual(t, os.Getenv("TABRAFT_SHOT") != "", "make screenshot")
 	t.Run("failover", recordFailover)
 	open := func(t *testing.T, page, ready string) *tab {
-		tb := startBrowser(t, browserOptions{}).open(startServer(t).url + page)
+		tb := startBrowser(t, browserOptions{realTimeouts: true}).open(startServer(t).url + page)
 		tb.view(1200, 720, "light")
 		waitTrue(t, tb, page, labBuildTimeout, ready)
 		return tb
 	}
 	t.Run("cluster", func(t *testing.T) {
-		r := startRoom(t, browserOptions{})
+		r := startRoom(t, browserOptions{realTimeouts: true})
 		tabs := r.openTabs(3)
 		tb := except(tabs, r.waitCluster(3, tabs...))[0]
 		tb.front()
@@ -58,7 +58,7 @@ func TestScreenshot(t *testing.T) {
 		tb.savePictures("failure", "lab")
 	})
 	t.Run("class", func(t *testing.T) {
-		b := startBrowser(t, browserOptions{})
+		b := startBrowser(t, browserOptions{realTimeouts: true})
 		teacher, link := b.openClass(startServerAt(t, "").url)
 		var students []*tab
 		for i, name := range []string{"Brave Otter", "Kind Seal", "Lucky Wren", "Swift Fox"} {

@@ -62,13 +62,6 @@ func staticFiles(t *testing.T) string {
 	}))
 }
 
-// below serves h under a path prefix, which is stripped from each request. It returns the URL of that prefix.
-func below(t *testing.T, path string, h http.Handler) string {
-	t.Helper()
-	origin := serveHandler(t, http.StripPrefix(path, h))
-	return strings.Replace(origin, "127.0.0.1", "localhost", 1) + path + "/"
-}
-
 // Without a signaling server, the tabs of one browser form a cluster. The pages mention that only this browser can take
 // part, but show no warning.
 func TestStaticSiteBelowAPath(t *testing.T) {
@@ -94,8 +87,7 @@ func TestStaticSiteBelowAPath(t *testing.T) {
 		}
 	}
 	tabs[0].front()
-	waitTrue(t, tabs[0], "three servers on the ring", spreadTimeout,
-		`document.querySelectorAll("cluster-ring .server[aria-label*=term]").length === 3`)
+	tabs[0].find("cluster-ring .server[aria-label*=term]").wantCount(3)
 	tabs[0].find(`cluster-ring [aria-description*="this tab"] .disc`).click()
 	tabs[0].find("tabraft-details").wantText("tabs of this browser only")
 	leader.close()
@@ -125,21 +117,21 @@ func shareTodoList(t *testing.T, b *browser, site string) {
 	second := b.open(link)
 	second.find("[role=status]").wantText("copies are here")
 	for i, tb := range []*tab{first, second} {
-		tb.leaveBy(fmt.Sprintf(`document.forms[0].text.value = "thing <%d>", document.forms[0].requestSubmit()`, i))
+		addToDo(tb, fmt.Sprintf("thing <%d>", i))
 	}
 	for _, tb := range []*tab{first, second} {
 		tb.find("ul").wantText("thing <0>")
 		tb.find("ul").wantText("thing <1>")
 	}
-	second.eval("document.querySelector('input[type=checkbox]').click()", nil)
-	waitFor(t, "the other tab to tick it off", spreadTimeout, func() error { return first.tryEval("document.querySelector(':checked').value", nil) })
+	second.field("thing <0>").click()
+	first.find(":checked").named("thing <0>").wantCount(1)
 	second.close()
 	first.close()
 
 	// A single page that is opened later still has the list, and can add to it.
 	back := b.open(site + "todo.html")
 	back.find("ul").wantText("thing <1>")
-	back.leaveBy(`document.forms[0].text.value = "alone", document.forms[0].requestSubmit()`)
+	addToDo(back, "alone")
 	back.find("ul").wantText("alone")
 	back.close()
 }
@@ -221,8 +213,8 @@ func TestContinueWithoutTheSite(t *testing.T) {
 	second.close()
 	first.front()
 	first.find(notice).within(offerTimeout).wantText("continue without them")
-	first.find("tabraft-banner button").click()
-	first.find("tabraft-anew dialog button.danger").click()
+	first.find(notice).button("Continue without them").click()
+	first.button("Force a new cluster").click()
 	c.waitLeader(identityTimeout, 1, first)
 	c.waitAcked(first)
 }

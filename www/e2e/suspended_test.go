@@ -29,7 +29,7 @@ func TestSuspended(t *testing.T) {
 	for _, way := range suspensions {
 		for _, duration := range suspendDurations() {
 			t.Run(fmt.Sprintf("%s, %v", way.name, duration), func(t *testing.T) {
-				r := startRoom(t, browserOptions{})
+				r := startRoom(t, browserOptions{realTimeouts: true})
 				tabs := r.openTabs(3)
 				w := newMonitor(t)
 				l := startLoad(t, "", 1, 20*time.Millisecond)
@@ -110,7 +110,7 @@ func (l *load) answeredBy(tabs []*tab) int {
 // 1% of suspensions interrupt a save, which must not block the browser's other tabs.
 func TestStoppedLeaders(t *testing.T) {
 	tier.Nightly(t)
-	r := startRoom(t, browserOptions{})
+	r := startRoom(t, browserOptions{realTimeouts: true})
 	tabs := r.openTabs(3)
 	rounds := 5
 	if longForm() {

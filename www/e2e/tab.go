@@ -174,13 +174,23 @@ func (tb *tab) injectScript(source string) {
 	mustCall(tb, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: source})
 }
 
-// navigate loads a page and returns when the navigation has begun.
+// navigate goes to an address, and returns when the old page is gone. If only the fragment changes, the page stays.
 func (tb *tab) navigate(url string) {
+	tb.browser.t.Helper()
+	tb.eval("window.e2eBeforeNavigation = true", nil)
+	if isNewDocument := tb.startNavigation(url); isNewDocument {
+		waitTrue(tb.t, tb, "the page "+url, loadTimeout, "!window.e2eBeforeNavigation")
+	}
+}
+
+// startNavigation is like navigate, but does not wait. It reports whether the address loads a new document.
+func (tb *tab) startNavigation(url string) bool {
 	tb.browser.t.Helper()
 	result := mustCall(tb, page.Navigate, page.NavigateParams{URL: url})
 	if result.ErrorText != "" {
 		tb.browser.t.Fatalf("%v: load %s: %s", tb, url, result.ErrorText)
 	}
+	return result.LoaderID != ""
 }
 
 // reload reloads the page like F5 and returns when the old page is gone.
@@ -402,4 +412,11 @@ func (tb *tab) secondClickAt(at point) {
 		mustCall(tb, input.DispatchMouseEvent, input.DispatchMouseEventParams{Type: kind, X: at.X, Y: at.Y,
 			Button: "left", ClickCount: 2})
 	}
+}
+
+// clickToOpen clicks an element, and returns the tab that it opens.
+func (tb *tab) clickToOpen(target locator) *tab {
+	b := tb.browser
+	b.t.Helper()
+	return b.adopt(newTab(b.t, b.pages, func() { target.click() }))
 }

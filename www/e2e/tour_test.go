@@ -3,7 +3,6 @@ package e2e
 import (
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
 	"testing"
 
@@ -20,15 +19,11 @@ type visitorTab[T any] interface {
 	clickToOpen(target locator) T
 }
 
-const (
-	tourStep   = "tabraft-tour"
-	tourButton = "tabraft-tour button.primary"
-	// drawnCommands evaluates to the commands that are visible beside each server, by the server's name.
-	drawnCommands = `Object.fromEntries([...document.querySelectorAll("tabraft-ring .server")].map((server) => [
-		server.querySelector(".name").textContent,
-		[...server.querySelectorAll(".command")].filter((command) => command.checkVisibility())
-			.map((command) => command.textContent.trim()).join(", ")]))`
-)
+// drawnCommands evaluates to the commands that are visible beside each server, by the server's name.
+const drawnCommands = `Object.fromEntries([...document.querySelectorAll("tabraft-ring .server")].map((server) => [
+	server.querySelector(".name").textContent,
+	[...server.querySelectorAll(".command")].filter((command) => command.checkVisibility())
+		.map((command) => command.textContent.trim()).join(", ")]))`
 
 func TestTour(t *testing.T) {
 	tier.Browser(t)
@@ -50,8 +45,7 @@ func TestWebKitTour(t *testing.T) {
 	c.openTab = func() *webkitTab {
 		first.navigate(s.url)
 		// Below this note, the ring has no room for the top server's third command.
-		first.find("safari-note").wantText("Dismiss")
-		first.find("safari-note button").click()
+		first.find("safari-note").button("Dismiss").click()
 		return first
 	}
 	takeTour(t, &c)
@@ -66,11 +60,10 @@ func TestTourTellsACrashFromAClosedTab(t *testing.T) {
 	second := first.clickToOpen(first.find("tabraft-welcome button.primary"))
 	r.waitCluster(2, first, second)
 	name := second.state().Name
-	wantReopen := func(isOffered bool) {
+	wantReopenButtons := func(count int) {
 		t.Helper()
-		waitTrue(t, first, fmt.Sprintf("the buttons that reopen a tab to be shown: %t", isOffered), spreadTimeout,
-			fmt.Sprintf(`[%q, "tabraft-details button.primary"].every((button) =>
-				document.querySelector(button).checkVisibility() === %t)`, tourButton, isOffered))
+		first.find(tourButton).wantCount(count)
+		first.find("tabraft-details button.primary").wantCount(count)
 	}
 
 	second.eval("tabraft.crash()", nil)
@@ -78,11 +71,11 @@ func TestTourTellsACrashFromAClosedTab(t *testing.T) {
 	first.find(tourStep).wantText(name + " has crashed. Press Restart in its tab.")
 	first.find(`tabraft-ring .server[data-role="down"] .disc`).click()
 	first.find("tabraft-details").wantText("It has crashed. Press Restart")
-	wantReopen(false)
+	wantReopenButtons(0)
 
 	second.startClose()
 	first.find(tourStep).wantText("Bring " + name + " back")
-	wantReopen(true)
+	wantReopenButtons(1)
 	for _, part := range []string{tourStep, "tabraft-details"} {
 		if text := first.find(part).wantText(name); contains(text, "crash") {
 			t.Errorf("%s speaks of a crash after the tab was closed: %s", part, text)
@@ -100,11 +93,11 @@ func TestDetailsDropWhatIsNoLongerTrue(t *testing.T) {
 	waitState(t, "no leader", leadTimeout, func(s State) bool { return s.Leader == "" }, tabs...)
 	tabs[0].find(fmt.Sprintf(`tabraft-ring .server[aria-label*=%q] .disc`, tabs[1].state().Name)).click()
 	tabs[0].find("tabraft-details").button("Make leader").click()
-	const answer = `document.querySelector("tabraft-details [role=alert]").textContent`
-	waitTrue(t, tabs[0], "a refusal", leadTimeout, answer+` !== ""`)
+	refusal := tabs[0].find("tabraft-details [role=alert]:not(:empty)")
+	refusal.wantCount(1)
 	tabs[0].eval("tabraft.isolate(false)", nil)
 	r.waitCluster(2, tabs...)
-	waitTrue(t, tabs[0], "the refusal to be gone", spreadTimeout, answer+` === ""`)
+	refusal.wantCount(0)
 }
 
 func TestOnlyServerOffersOnlyWhatHasAnEffect(t *testing.T) {
@@ -115,16 +108,13 @@ func TestOnlyServerOffersOnlyWhatHasAnEffect(t *testing.T) {
 	tb.press("/cut " + tb.state().Name + kb.Enter)
 	tb.find(answers).wantText("has no others to be cut off from")
 
-	tb.find("tabraft-room").button("More").click()
-	tb.find("tabraft-room").button("Teaching tools").click()
-	waitTrue(t, tb, "no offer of a partition, or of the leader's timeout", spreadTimeout,
-		`document.querySelectorAll("tabraft-teaching li :disabled").length === 2`)
-	tb.find(`tabraft-teaching [aria-label="Close"]`).click()
+	openTeachingTools(tb)
+	tb.find("tabraft-teaching li :disabled").wantCount(2) // no offer of a partition, or of the leader's timeout
+	tb.find("tabraft-teaching").button("Close").click()
 
 	tb.find("tabraft-ring .server .disc").click()
 	tb.find("tabraft-details").button("Snapshot").click()
-	waitTrue(t, tb, "no offer of a second snapshot of the same entries", spreadTimeout,
-		`document.querySelector("tabraft-details button:disabled")?.textContent === "Snapshot"`)
+	tb.find("tabraft-details button:disabled").wantText("Snapshot") // no offer of a second one of the same entries
 }
 
 func TestCutOffLeaderShowsWhatIsPendingUntilItStops(t *testing.T) {
@@ -132,7 +122,7 @@ func TestCutOffLeaderShowsWhatIsPendingUntilItStops(t *testing.T) {
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(2)
-	// With these settings, the leader stays in office on a busy machine, and without a majority.
+	// Without check-quorum, the leader stays in office without a majority. The banner is to show the slow motion.
 	tabs[0].eval("tabraft.teach({checkQuorum: false})", nil)
 	slowDown(t, 8, tabs)
 	leader := r.waitCluster(2, tabs...)
@@ -147,11 +137,10 @@ func TestCutOffLeaderShowsWhatIsPendingUntilItStops(t *testing.T) {
 	leader.find(tourStep).wantText("Step")
 	leader.find("tabraft-room").button("Start the tour").wantCount(0)
 	leader.find("tabraft-room").button("Teaching tools").click()
-	waitTrue(t, leader, "the tour to end", spreadTimeout, `document.querySelector("tabraft-tour").hidden`)
+	leader.find(tourStep).wantCount(0)
 	leader.eval("tabraft.crash()", nil)
 	leader.find("tabraft-teaching").wantText("does not know the room's settings")
-	waitTrue(t, leader, "no settings in the banner", spreadTimeout,
-		`document.querySelector("tabraft-banner .taught").textContent === ""`)
+	leader.find(teachingSettings).wantCount(0)
 }
 
 // takeTour follows the first page's tour with mouse and keyboard, and checks what is drawn after each step.
@@ -163,58 +152,37 @@ func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 	second.front()
 	second.find(tourStep).wantText("Open one more tab")
 	tabs := []T{first, second, second.clickToOpen(second.find(tourButton))}
-	c.waitCluster(3, tabs...)
-	// Slow motion lengthens the election timeout, so that a busy machine causes no elections of its own.
-	slowDown(t, 8, tabs)
-	tb := except(tabs, c.waitCluster(3, tabs...))[0]
+	leader := c.waitCluster(3, tabs...)
+	survivors := except(tabs, leader)
+	tb := survivors[0]
+	closed, here, other := leader.state().Name, tb.state().Name, survivors[1].state().Name
 	const green, circle = "✓ color = green", "✓ shape = circle"
 	everywhere := func(commands string) map[string]string {
-		drawn := map[string]string{}
-		for _, tb := range tabs {
-			drawn[tb.state().Name] = commands
-		}
-		return drawn
+		return map[string]string{closed: commands, here: commands, other: commands}
 	}
 
 	tb.front()
 	tb.find(tourStep).wantText("Write something")
 	waitDrawn(t, tb, everywhere(""))
 	lookAtTour(t, tb, "1 open")
-	tb.eval(`document.querySelector("`+tourButton+`").focus()`, nil)
+	pressTabUntil(t, tb, tourButton)
 	tb.press(kb.Enter)
 	waitDrawn(t, tb, everywhere(green))
+	tb.find(tourStep).wantText("Close the tab of " + closed)
 	waitTrue(t, tb, "the focus to pass from the button to its card", spreadTimeout,
 		`document.activeElement.localName === "tabraft-tour"`)
 	lookAtTour(t, tb, "2 write")
 
-	var leader T
-	waitFor(t, "the tour to ask for the current leader's tab", leadTimeout, func() error {
-		leader = c.waitCluster(3, tabs...)
-		tb = except(tabs, leader)[0]
-		tb.front()
-		if text, err := tb.find(tourStep).tryText(); !contains(text, "Close the tab of "+leader.state().Name) {
-			return fmt.Errorf("it says %q (%v)", text, err)
-		}
-		return nil
-	})
-	survivors := except(tabs, leader)
-	closed, here, other := leader.state().Name, tb.state().Name, survivors[1].state().Name
 	leader.front() // so both survivors are hidden during the election
 	leader.startClose()
 	successor, _ := c.waitLeader(leadTimeout, 3, survivors...)
-	for _, survivor := range survivors {
-		survivor.front()
-		survivor.find(tourStep).wantText("Replay, then write")
-	}
-	// Another election would replace the replay, so the timeout is now longer than any wait of this test.
-	slowDown(t, 100, survivors)
 	for _, survivor := range []T{survivors[1], tb} {
 		survivor.front()
-		waitDrawn(t, survivor, map[string]string{closed: green, here: green, other: green})
+		survivor.find(tourStep).wantText("Replay, then write")
+		waitDrawn(t, survivor, everywhere(green))
 		watchReplay(t, survivor, closed, successor.state().Name, except(survivors, successor)[0].state().Name)
 	}
 	lookAtTour(t, tb, "3 kill")
-	slowDown(t, 8, survivors)
 
 	tb.press("/put shape circle" + kb.Enter)
 	both := green + ", " + circle
@@ -222,55 +190,39 @@ func takeTour[T visitorTab[T]](t *testing.T, c *cluster[T]) {
 	tb.find(tourStep).wantText("Bring " + closed + " back")
 	lookAtTour(t, tb, "5 write again")
 	tb.find(`tabraft-ring .server[data-role="down"] .disc`).click()
-	tb.find("tabraft-details button.primary").wantText("Open another tab")
-	reopened := tb.clickToOpen(tb.find("tabraft-details button.primary"))
+	reopened := tb.clickToOpen(tb.find("tabraft-details button.primary").named("Open another tab"))
 	tabs = append(survivors, reopened)
-	c.waitCluster(3, tabs...)
+	leader = c.waitCluster(3, tabs...)
 	reopened.front()
-	waitDrawn(t, reopened, map[string]string{closed: both, here: both, other: both})
-	waitTrue(t, reopened, "the tour to offer to cut off the current leader", leadTimeout, `((state) =>
-		document.querySelector("`+tourButton+`").textContent.startsWith(
-			"Cut off " + state.members.find(({ id }) => id === state.leader)?.name))(tabraft.state())`)
+	waitDrawn(t, reopened, everywhere(both))
+	reopened.find(tourButton).wantText("Cut off " + leader.state().Name)
 	lookAtTour(t, reopened, "6 reopen")
 
+	// A partition ends the grace period. Slow motion replaces it, and leaves time to read each sentence.
+	slowDown(t, 8, tabs)
 	reopened.find(tourButton).click()
 	reopened.find(tourStep).wantText("cannot reach a majority")
 	reopened.find(tourStep).wantText(" elected ")
-	wantOneButton(t, reopened, "Heal the partition")
+	reopened.button("Heal the partition").wantCount(1)
 	lookAtTour(t, reopened, "7 cut off")
-	leader = tabs[slices.IndexFunc(tabs, func(tb T) (isCutOff bool) {
-		tb.eval(`tabraft.fresh().then(({ id, teaching }) => teaching.groups.some((side) => side.join() === id))`, &isCutOff)
-		return isCutOff
-	})]
 	leader.front()
 	leader.press("/put size big" + kb.Enter)
-	all := map[string]string{closed: both, here: both, other: both}
+	all := everywhere(both)
 	all[leader.state().Name] += ", … size = big"
 	waitDrawn(t, leader, all)
 	leader.find(tourStep).wantText("Only a majority goes on")
 	leader.find(tourButton).click()
 	leader.find(tourStep).wantText("That is Raft")
-	leader.find(`tabraft-tour [aria-label="End the tour"]`).click()
-	waitTrue(t, leader, "the tour to end", spreadTimeout, `document.querySelector("tabraft-tour").hidden`)
-}
-
-// slowDown sets the room's slow motion, and waits until all tabs have it.
-func slowDown[T anyTab](t *testing.T, factor int, tabs []T) {
-	t.Helper()
-	tabs[0].eval(fmt.Sprintf("tabraft.teach({slow: %d})", factor), nil)
-	for _, tb := range tabs {
-		waitTrue(t, tb, "slow motion", gatherTimeout, fmt.Sprintf("tabraft.state().teaching.slow === %d", factor))
-	}
+	leader.button("End the tour").click()
+	leader.find(tourStep).wantCount(0)
 }
 
 // watchReplay opens the replay of the last election, steps through it, and returns to the room.
 func watchReplay[T visitorTab[T]](t *testing.T, tb T, closed, winner, voter string) {
 	t.Helper()
 	tb.find(tourStep).wantText("elected " + winner + " in place of " + closed)
-	waitTrue(t, tb, "no note that repeats the card", spreadTimeout,
-		`!document.querySelector("tabraft-election").checkVisibility()`)
-	tb.find(tourButton).wantText("Replay the election")
-	tb.find(tourButton).click()
+	tb.find("tabraft-election").wantCount(0) // this note would repeat the card
+	tb.find(tourButton).named("Replay the election").click()
 	text := tb.find("dialog.replay").wantText("Messages between other servers are missing")
 	for _, sentence := range []string{
 		closed + " sends ", "The connection to " + closed + " closes", "As a shortcut",
@@ -282,23 +234,14 @@ func watchReplay[T visitorTab[T]](t *testing.T, tb T, closed, winner, voter stri
 			t.Fatalf("the replay of %v lacks %q, or has it too early", tb, sentence)
 		}
 	}
-	tb.eval(`[...document.querySelectorAll("dialog.replay li")].find((step) => step.textContent.includes("grants"))
-		.firstElementChild.id = "vote"`, nil)
-	tb.eval(`document.querySelector("#vote").scrollIntoView()`, nil)
-	tb.find("#vote").click()
-	waitTrue(t, tb, "the vote on the ring", spreadTimeout,
-		`document.querySelector("dialog.replay .message[data-reply] text")?.textContent === "✓"`)
-	tb.find("dialog.replay #vote[aria-current]").wantText("Vote")
+	vote := nameWith(t, tb, "dialog.replay li > button", "grants")
+	tb.find("dialog.replay li > button").named(vote).click()
+	tb.find("dialog.replay .message[data-reply] text").wantText("✓")
+	tb.find("dialog.replay li > [aria-current]").named(vote).wantText("Vote")
 	lookAtTour(t, tb, "4 replay in "+tb.state().Role)
 	tb.press(kb.Escape)
-	waitTrue(t, tb, "the room", spreadTimeout, `document.querySelector("dialog.replay") === null`)
+	tb.find("dialog.replay").wantCount(0)
 	tb.find(tourButton).wantText("put shape circle")
-}
-
-func wantOneButton(t *testing.T, tb anyTab, label string) {
-	t.Helper()
-	waitTrue(t, tb, "one button "+label, spreadTimeout, fmt.Sprintf(`[...document.querySelectorAll("button")]
-		.filter((button) => button.checkVisibility() && button.textContent === %q).length === 1`, label))
 }
 
 // waitDrawn waits until the ring shows exactly the given commands beside each server.
@@ -338,22 +281,4 @@ func lookAtTour(t *testing.T, visitor anyTab, step string) {
 		})()`)
 	}
 	wantReadable(t, tb, "tour "+step)
-}
-
-func (tb *tab) clickToOpen(target locator) *tab {
-	b := tb.browser
-	b.t.Helper()
-	return b.adopt(newTab(b.t, b.pages, func() { target.click() }))
-}
-
-func (tb *firefoxTab) clickToOpen(target locator) *firefoxTab {
-	f := tb.browser
-	f.t.Helper()
-	return f.adopt(newTab(f.t, f.contexts, func() { target.click() }))
-}
-
-func (tb *webkitTab) clickToOpen(target locator) *webkitTab {
-	tb.t.Helper()
-	target.click()
-	return tb.browser.adoptNew()
 }

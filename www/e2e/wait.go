@@ -37,17 +37,6 @@ func waitFor(t testing.TB, what string, limit time.Duration, condition func() er
 	}
 }
 
-// These are the CSS selectors of the parts of the page that tests read.
-const (
-	// notice is the banner. It says what is wrong and what to do.
-	notice = "tabraft-banner"
-	// answers holds the output of console commands.
-	answers = "tabraft-console"
-	// theMap shows the keys and values, after a click on showMap.
-	theMap  = "tabraft-map"
-	showMap = `[aria-controls="panel-tabraft-map"]`
-)
-
 // waitState waits until the state of every tab satisfies a condition.
 func waitState[T anyTab](
 	t testing.TB, what string, limit time.Duration, wanted func(s State) bool, tabs ...T,

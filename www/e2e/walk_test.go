@@ -133,7 +133,7 @@ func TestWalkThroughTheLab(t *testing.T) {
 	tb.waitGaps("1 When to vote")
 	labWalk.run(t, tb, 1)
 	tb.find(".from-link:not([hidden])").button("Dismiss").within(labBuildTimeout).click()
-	waitTrue(t, tb, "the notice to go", spreadTimeout, `document.querySelector(".from-link").hidden`)
+	tb.find(".from-link").wantCount(0)
 	tb.waitVersion("before a link was opened")
 
 	// A feedback link brings back the code that was graded, and one click returns to the later work.

@@ -12,8 +12,8 @@ func clickActions(at point) object {
 	}}
 }
 
-// webDriverKeys replaces Enter and Escape by their codes in WebDriver.
-var webDriverKeys = strings.NewReplacer("\r", "\uE007", "\x1b", "\uE00C")
+// webDriverKeys replaces Tab, Enter and Escape by their codes in WebDriver.
+var webDriverKeys = strings.NewReplacer("\t", "\uE004", "\r", "\uE007", "\x1b", "\uE00C")
 
 func keyActions(keys string) object {
 	var strokes []object

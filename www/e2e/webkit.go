@@ -295,3 +295,10 @@ func (tb *webkitTab) screenshot() ([]byte, error) {
 	}
 	return base64.StdEncoding.DecodeString(picture)
 }
+
+// clickToOpen clicks an element, and returns the tab that it opens.
+func (tb *webkitTab) clickToOpen(target locator) *webkitTab {
+	tb.t.Helper()
+	target.click()
+	return tb.browser.adoptNew()
+}
