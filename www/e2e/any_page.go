@@ -41,7 +41,8 @@ func waitInSight(t *testing.T, tb *tab, selector string) {
 	t.Helper()
 	waitTrue(t, tb, "everything to be in sight", spreadTimeout, fmt.Sprintf(`(() => {
 		const hidden = [...document.querySelectorAll(%q)].filter((e) => {
-			const box = e.getBoundingClientRect(), top = document.elementFromPoint((box.left + box.right) / 2, (box.top + box.bottom) / 2);
+			const box = e.getBoundingClientRect();
+			const top = document.elementFromPoint((box.left + box.right) / 2, (box.top + box.bottom) / 2);
 			return box.width > 0 && !(top && (e.contains(top) || top.contains(e)));
 		});
 		return hidden.length === 0 || hidden.map((e) => e.textContent || e.title);

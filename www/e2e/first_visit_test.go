@@ -88,6 +88,7 @@ func TestInviteLinkOfLocalhostWorksElsewhere(t *testing.T) {
 	needPrivateNetwork(t)
 	r := newRoom(t, startServerAt(t, ""), browserOptions{})
 	host := r.openTabs(1)[0]
+	host.button("Show this tab's log").click() // ends the introduction
 	host.find("tabraft-room").button("Invite").click()
 	link := host.find("tabraft-invite output").wantText("#room=")
 	if strings.Contains(link, "localhost") || strings.Contains(link, "127.0.0.1") {

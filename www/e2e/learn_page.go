@@ -29,7 +29,8 @@ func (tb *tab) stageState() string {
 }
 
 // stageLeads is a condition for stageHas: there is a leader that all servers follow.
-const stageLeads = `s.servers.some((x) => x.up && x.role === "leader" && s.servers.every((y) => !y.up || y.leader === x.id))`
+const stageLeads = `s.servers.some((x) => x.up && x.role === "leader" &&
+	s.servers.every((y) => !y.up || y.leader === x.id))`
 
 // stopFirstLeader does what the first lesson asks for: it stops the leader with two clicks, and
 // another server takes over.

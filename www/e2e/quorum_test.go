@@ -73,14 +73,11 @@ func TestRoomsGuide(t *testing.T) {
 	if guest.state().Room.Link == link || guest.get("guest").Value != nil {
 		t.Error("the new room is the old one")
 	}
-	var files int
-	guest.eval(`(async () => {
+	waitTrue(t, guest, "only the two files of the new room's server", gatherTimeout, `(async () => {
 		const folder = await (await navigator.storage.getDirectory()).getDirectoryHandle("tabraft")
-		return (await Array.fromAsync(folder.keys())).length
-	})()`, &files)
-	if files != 2 {
-		t.Errorf("the browser has %d files, want only the two of the new room's server", files)
-	}
+		const files = await Array.fromAsync(folder.keys())
+		return files.length === 2 || files
+	})()`)
 }
 
 // Each device is a separate browser. While the host writes, the guests depart one by one, 3 s apart. Each guest first

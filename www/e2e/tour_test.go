@@ -112,7 +112,7 @@ func TestOnlyServerOffersOnlyWhatHasAnEffect(t *testing.T) {
 	tb.find("tabraft-teaching li :disabled").wantCount(2) // no offer of a partition, or of the leader's timeout
 	tb.find("tabraft-teaching").button("Close").click()
 
-	tb.find("tabraft-ring .server .disc").click()
+	tb.find(`tabraft-ring .server[data-role="leader"] .disc`).click()
 	tb.find("tabraft-details").button("Snapshot").click()
 	tb.find("tabraft-details button:disabled").wantText("Snapshot") // no offer of a second one of the same entries
 }
