@@ -16,7 +16,6 @@ func TestThreeTabs(t *testing.T) {
 	t.Parallel()
 	r := startRoom(t, browserOptions{realTimeouts: true})
 	tabs := r.openTabs(3)
-	transfer(t, r, tabs)
 	takeSteps(t, &r.cluster, tabs)
 }
 

@@ -51,7 +51,11 @@ func TestLateTabGetsSnapshot(t *testing.T) {
 }
 
 // Any tab can make any server the leader, and commands commit meanwhile.
-func transfer(t *testing.T, r *room, tabs []*tab) {
+func TestAnyTabTransfersLeadership(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	r := startRoom(t, browserOptions{})
+	tabs := r.openTabs(3)
 	leader := r.waitCluster(3, tabs...)
 	others := except(tabs, leader)
 	for _, c := range []struct{ by, to *tab }{{leader, others[0]}, {others[1], others[1]}, {others[0], leader}} {
