@@ -26,16 +26,6 @@ func pressTabUntil(t testing.TB, tb anyTab, css string) {
 	t.Fatalf("%v: Tab does not reach %s", tb, css)
 }
 
-// nameWith waits for a matching element whose text contains some words, and returns that text for locator.named.
-func nameWith(t testing.TB, tb anyTab, css, words string) (name string) {
-	t.Helper()
-	waitFor(t, fmt.Sprintf("%s with %q", css, words), spreadTimeout, func() error {
-		return tb.tryEval(fmt.Sprintf(`[...document.querySelectorAll(%q)]
-			.map((element) => element.textContent.trim()).find((text) => text.includes(%q))`, css, words), &name)
-	})
-	return name
-}
-
 // waitInSight waits until the center of every matching element is on screen and not covered.
 func waitInSight(t *testing.T, tb *tab, selector string) {
 	t.Helper()

@@ -20,7 +20,8 @@
 //	any_page.go       further actions and checks for any page
 //	room_page.go      the first page
 //	learn_page.go     the lessons
-//	lab_page.go       the lab
+//	lab_page.go       the lab; lab_editor.go, lab_runs.go and lab_room.go have its editor, its runs and its room
+//	lab_student.go    a student's folder, and the command that serves it
 //	class_page.go     the pages of a class
 //	app_page.go       the applications of the guides and examples
 //	api.go            window.tabraft as Go methods, for tabs of any browser

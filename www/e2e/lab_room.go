@@ -7,7 +7,7 @@ import (
 
 // lab_room.go: the room in which a student's Raft runs in tabs.
 
-// labState is the part of a room's state that the tests use: see www/src/lab/room/api.ts.
+// labState is the part of a room's state that the tests use: see www/src/lab/room/state-json.ts.
 type labState struct {
 	Me    int
 	Seats []struct {

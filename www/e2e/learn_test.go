@@ -73,7 +73,7 @@ func TestLearnPage(t *testing.T) {
 		tb.find(".tools").button("Details").click()
 		waitTrue(t, tb, "a trace without the last lesson", spreadTimeout, `(({ textContent: steps }) =>
 			steps.includes("S0 receives") && !steps.includes("disconnected"))(document.querySelector(".trace"))`)
-		tb.find(traceRows).named(nameWith(t, tb, traceRows, "becomes leader")).click()
+		tb.find(traceRows).having("becomes leader").nth(0).click()
 		stageHas(t, tb, "the election",
 			`!stage.playing && s.servers[0].role === "leader" && s.servers[1].leader === null`)
 	})

@@ -234,10 +234,9 @@ func watchReplay[T visitorTab[T]](t *testing.T, tb T, closed, winner, voter stri
 			t.Fatalf("the replay of %v lacks %q, or has it too early", tb, sentence)
 		}
 	}
-	vote := nameWith(t, tb, "dialog.replay li > button", "grants")
-	tb.find("dialog.replay li > button").named(vote).click()
+	tb.find("dialog.replay li > button").having("grants").nth(0).click()
 	tb.find("dialog.replay .message[data-reply] text").wantText("✓")
-	tb.find("dialog.replay li > [aria-current]").named(vote).wantText("Vote")
+	tb.find("dialog.replay li > [aria-current]").having("grants").wantText("Vote")
 	lookAtTour(t, tb, "4 replay in "+tb.state().Role)
 	tb.press(kb.Escape)
 	tb.find("dialog.replay").wantCount(0)

@@ -74,9 +74,9 @@ func startUpgradedRoom(t *testing.T, program string) *upgradedRoom {
 	r.site.stop()
 	r.site.program = program
 	r.site.start()
-	first := waitWritable(t, startBrowser(t, browserOptions{}).open(r.site.url))
+	first := waitWritable(t, startBrowser(t, browserOptions{realTimeouts: true}).open(r.site.url))
 	link := first.state().Room.Link
-	r.pages = []*tab{first, waitWritable(t, startBrowser(t, browserOptions{}).open(link))}
+	r.pages = []*tab{first, waitWritable(t, startBrowser(t, browserOptions{realTimeouts: true}).open(link))}
 	for _, tb := range r.pages {
 		preparePage(tb)
 		r.servers = append(r.servers, tb)
