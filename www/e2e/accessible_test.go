@@ -263,7 +263,7 @@ func useLab(t *testing.T, b *browser, site string) {
 	s := newStudent(t)
 	const follows = "\trf.role = Follower\n"
 	s.patch("follower.go", follows, follows+"\trf.votedFor = nobody\n")
-	served, _ := startLab(t, s.folder)
+	served, server := startLab(t, s.folder)
 	tb = b.openChecked(served + "lab/")
 	tb.waitBuilt("")
 	tb.eval(`void lab.run("ReElection2A", 2000001)`, nil)
@@ -274,6 +274,11 @@ func useLab(t *testing.T, b *browser, site string) {
 	room.eval(accessible+"true", nil)
 	room.find("cluster-ring [data-role=leader]").within(labBuildTimeout).wantVisible()
 	wantAccessible(t, room, "the lab's room")
+
+	server.kill()
+	tb.front()
+	tb.find(labNotice).wantText("Is tabraft lab serve still running?")
+	wantAccessible(t, tb, "a notice with a command")
 }
 
 func useOtherPages(t *testing.T, b *browser, site string) {

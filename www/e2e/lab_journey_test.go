@@ -223,7 +223,7 @@ func forwardCommand(t *testing.T, tabs []*tab) {
 // wantSteadyRows checks that the last server's row stays in place while the open row above it crashes and restarts, and
 // while the banner grows.
 func wantSteadyRows(t *testing.T, tb *tab) {
-	tb.find("lab-seat").button("S1").click()
+	tb.find("lab-seat summary").named("S1").click()
 	tb.eval(`{
 		const top = () => Math.round(document.querySelector("lab-seat:last-child").getBoundingClientRect().top);
 		window.tops = new Set([top()]);
@@ -246,10 +246,10 @@ func wantSteadyRows(t *testing.T, tb *tab) {
 	if slices.Max(tops)-slices.Min(tops) > 1 {
 		t.Errorf("the last server's row has stood at %v", tops)
 	}
-	tb.find("lab-seat").button("S2").click()
+	tb.find("lab-seat summary").named("S2").click()
 	tb.find("lab-seat [open]").wantCount(2)
 	for _, seat := range []string{"S2", "S1"} {
-		tb.find("lab-seat").button(seat).click()
+		tb.find("lab-seat summary").named(seat).click()
 	}
 }
 

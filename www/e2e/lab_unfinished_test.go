@@ -39,12 +39,14 @@ func TestLabHelpsWithAnUnfinishedRaft(t *testing.T) {
 		files[name] = strings.Replace(text, "package textbook", "package raft", 1)
 	}
 	files["apply.go"] = unwritten
-	files["test_test.go"] = "package raft\n" // the notice says that it is left out
+	files["test_test.go"] = "package raft\n"
+	files["config.go"] = "package raft\n\nimport \"testing\"\n\ntype config struct{ t *testing.T }\n"
 	delete(files, "snapshot.go")
 	folder := filepath.Join(t.TempDir(), "myraft")
 	must.Succeed(t, toolchain.WriteFiles(folder, files))
 	tb.dropPath(folder)
 	tb.find(labNotice).wantText("This is myraft.")
+	tb.find(labNotice).wantText("Left out, since the lab has its own: config.go")
 	tb.find(labNotice).button("Dismiss").click()
 	tb.find(labNotice).wantCount(0)
 

@@ -97,6 +97,7 @@ func TestFirstGapInThePage(t *testing.T) {
 	tb.eval(`right(); 0`, nil)
 	tb.pressCtrlEnter()
 	tb.waitGaps("✓ When to vote, ✓ A new term, ✓ Count the votes, 4 Commit")
+	tb.find(".summary").wantText("3 of 3 tests passed.") // the end of a run selects a test
 	// The link of a test contains the files, the test and the seed.
 	tb.keepCopiesIn("window.copied")
 	tb.selectTest("ManyElections2A")

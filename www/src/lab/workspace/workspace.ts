@@ -492,7 +492,7 @@ export class Workspace {
       this.#noticeTimer = window.setTimeout(() => {
         this.notice.hidden = true;
       }, noticeDuration);
-    this.#noticeText.replaceChildren(words, ...more);
+    this.#noticeText.replaceChildren(h("span", {}, words), ...more);
     this.notice.hidden = words === "";
     set(this.notice, "data-passing", passing);
     set(this.notice, "data-state", this.#storageFailed ? "failed" : "good");
