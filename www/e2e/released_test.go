@@ -113,6 +113,7 @@ func checkReleasedLab(t *testing.T, r release) {
 			t.Errorf("%s is\n%s", f.Name, text)
 		}
 	}
+	tb.find(".chapters").button("Raft").click() // most samples were left in the database
 	tb.selectTest("InitialElection2A")
 	tb.find("#test-InitialElection2A").wantText("failed")
 	tb.close()
