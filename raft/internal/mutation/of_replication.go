@@ -53,7 +53,7 @@ var replicationMutants = []mutant{
 	{name: "lost probe not repeated", rule: "Figure 2, leaders: retry",
 		old: "if p.probesLog() && nextIsInLog && !c.mayBeInFlight(p) {", new: "if false && nextIsInLog {"},
 	{name: "servers that fell silent count as a quorum", rule: "dissertation 6.2: CheckQuorum",
-		old: "return p != nil && c.silence(p.lastHeard) < timeout", new: "return p != nil && timeout > 0"},
+		old: "(c.silence(p.lastHeard) < timeout ||", new: "(timeout > 0 ||"},
 
 	{name: "entries accepted without the consistency check", rule: "Figure 2, AppendEntries 2: consistency check",
 		old: "if !c.log.matches(m.LogIndex, m.LogTerm) {", new: "if m.LogIndex > c.log.lastIndex() {"},

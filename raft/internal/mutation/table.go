@@ -41,6 +41,7 @@ func mutants() []mutant {
 		{"snapshot.go", snapshotMutants},
 		{"evict.go", evictMutants},
 		{"quiet.go", quietMutants},
+		{"grace.go", graceMutants},
 		{"read.go", readMutants},
 		{"transfer.go", transferMutants},
 	} {
