@@ -1,28 +1,31 @@
 package view
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 
 	"tabraft/raft"
 	"tabraft/raft/wire"
-	"tabraft/wasm/internal/mesh"
 )
 
 // This file describes the servers that this one refuses, because their releases cannot run beside it.
 
-// refusedLinks returns the links to such servers, in the order of their IDs.
-func (f *Facts) refusedLinks() []mesh.LinkStatus {
-	links := slices.DeleteFunc(slices.Clone(f.Run.Mesh.Links), func(k mesh.LinkStatus) bool { return k.Refusal == nil })
-	slices.SortFunc(links, func(a, b mesh.LinkStatus) int { return cmp.Compare(a.Peer.ID, b.Peer.ID) })
-	return links
+// refusedServers returns the IDs of such servers in ascending order, and the reason for each.
+func (f *Facts) refusedServers() (ids []raft.ID, reasons map[raft.ID]error) {
+	reasons = map[raft.ID]error{}
+	for _, k := range f.Run.Mesh.Links {
+		if k.Refusal != nil {
+			ids, reasons[k.Peer.ID] = append(ids, k.Peer.ID), k.Refusal
+		}
+	}
+	slices.Sort(ids)
+	return ids, reasons
 }
 
 // refused returns State.Refused. A server that is being refused comes before an earlier message.
 func (f *Facts) refused() string {
-	if links := f.refusedLinks(); len(links) > 0 {
-		return Name(links[0].Peer.ID) + ": " + links[0].Refusal.Error()
+	if ids, reasons := f.refusedServers(); len(ids) > 0 {
+		return Name(ids[0]) + ": " + reasons[ids[0]].Error()
 	}
 	return f.Run.Refused
 }
@@ -36,10 +39,11 @@ func (f *Facts) incompatibility(s *State) (Problem, string) {
 	_, withLeader := f.countConnectedMembers()
 	needsAnybody := s.Role == RoleJoining && withLeader == 0
 	var older, newer []raft.ID
-	for _, k := range f.refusedLinks() {
-		switch id := k.Peer.ID; {
+	ids, reasons := f.refusedServers()
+	for _, id := range ids {
+		switch {
 		case !needsAnybody && !slices.Contains(s.Waiting.Missing, id):
-		case errors.Is(k.Refusal, wire.ErrTooNew):
+		case errors.Is(reasons[id], wire.ErrTooNew):
 			newer = append(newer, id)
 		default:
 			older = append(older, id)
