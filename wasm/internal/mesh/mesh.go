@@ -214,6 +214,7 @@ func (m *Mesh) Run(handle func(Event)) {
 			case e.Kind == pinged:
 				m.do(func(time.Duration) { e.link.postControl(messagePong, e.number) })
 			case e.Kind == Frame && e.link.peer.isRefused.Load():
+				// The frame was queued before its sender was refused, and is dropped.
 			default:
 				if e.Kind == Up && m.cfg.Greet != nil {
 					m.greet(e.Peer)

@@ -15,7 +15,8 @@ func (f *Facts) refusedServers() (ids []raft.ID, reasons map[raft.ID]error) {
 	reasons = map[raft.ID]error{}
 	for _, k := range f.Run.Mesh.Links {
 		if k.Refusal != nil {
-			ids, reasons[k.Peer.ID] = append(ids, k.Peer.ID), k.Refusal
+			ids = append(ids, k.Peer.ID)
+			reasons[k.Peer.ID] = k.Refusal
 		}
 	}
 	slices.Sort(ids)
