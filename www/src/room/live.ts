@@ -36,6 +36,7 @@ class Live {
   #drawing = false;
   #stale = false;
   #notBefore = 0;
+  #isFlooded = false;
   #drawn: State | undefined;
   #halted = false;
   /** The names of the room and its servers, one per line. */
@@ -48,7 +49,7 @@ class Live {
     return () => this.#watchers.delete(fn);
   }
 
-  /** Calls fn at each message while the tab is visible. */
+  /** Calls fn at each message that the page can show. */
   watchMessages(fn: (message: MessageEvent) => void): void {
     this.#messageWatchers.add(fn);
   }
@@ -105,14 +106,23 @@ class Live {
       }, hiddenGap);
   }
 
-  /** Listens to messages only while the tab is visible. */
+  /**
+   * Listens to messages only while they can be shown, because reporting them slows down the server. A flood is not
+   * animated, but a follower still needs its messages, which reset the election timer on the ring.
+   */
+  #followMessages(): void {
+    if (document.hidden || (this.#isFlooded && this.state?.role === "leader")) {
+      this.#stopListening?.();
+      this.#stopListening = undefined;
+      return;
+    }
+    this.#stopListening ??= this.api!.on("message", (message) => {
+      for (const fn of this.#messageWatchers) fn(message);
+    });
+  }
+
   #visibilityChanged(): void {
-    this.#stopListening?.();
-    this.#stopListening = document.hidden
-      ? undefined
-      : this.api!.on("message", (message) => {
-          for (const fn of this.#messageWatchers) fn(message);
-        });
+    this.#followMessages();
     this.redraw();
     if (!document.hidden) this.#drawNow(); // draw at once, so that the user cannot click stale content
   }
@@ -123,8 +133,10 @@ class Live {
     if (!state || this.#halted) return;
     const before = this.#drawn?.lastIndex ?? state.lastIndex;
     this.#drawn = state;
+    this.#isFlooded = state.lastIndex - before > floodEntries;
+    this.#followMessages();
     await Promise.all([...this.#watchers].map((fn) => fn(state, at)));
-    this.#notBefore = state.lastIndex - before > floodEntries ? performance.now() + floodGap : 0;
+    this.#notBefore = this.#isFlooded ? performance.now() + floodGap : 0;
   }
 }
 
