@@ -21,7 +21,8 @@ const (
 	CodeTooLarge
 	// CodeOverloaded: not executed, because too many commands are pending. Retry later.
 	CodeOverloaded
-	// CodeUnavailable: not executed, because there is no leader or no quorum now.
+	// CodeUnavailable: not executed, because there is no leader or no quorum now. If the reply has an Index, the command
+	// would have overtaken another, and Index is the lowest request number that the leader has not appended.
 	CodeUnavailable
 	// CodeUncertain: the command was in the leader's log when the leader stepped down, so it may or may not be
 	// executed.

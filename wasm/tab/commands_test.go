@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -133,6 +134,49 @@ func TestCommandsKeepTheirOrder(t *testing.T) {
 			last = r.Index
 		}
 	})
+}
+
+func TestWritesKeepTheirOrderThroughLossesAndTransfers(t *testing.T) {
+	t.Parallel()
+	for seed := range 6 {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			inRoom(t, func(t *testing.T, w *world) {
+				servers := w.cluster(3)
+				intN := func(n int) int { return int(w.nextRandom() >> 1 % uint64(n)) }
+				page, want := servers[seed%3], 300
+				page.must(put("session", "is open"))
+				var replies []<-chan reply
+				for i := range want {
+					replies = append(replies, page.submit(put(fmt.Sprint("key", intN(3)), fmt.Sprint(i))))
+					switch other := servers[intN(3)]; intN(20) {
+					case 0:
+						go page.Transfer(t.Context(), other.id)
+					case 1:
+						page.Faults().Set(other.id, node.Fault{Block: true, Way: node.WayOut})
+						time.AfterFunc(20*time.Millisecond, func() { page.Faults().Set(other.id, node.Fault{}) })
+					}
+					time.Sleep(time.Duration(intN(10)) * time.Millisecond)
+				}
+				for i, ch := range replies {
+					if r := w.awaitReply(ch); r.err != nil {
+						t.Fatalf("write %d: %v", i, r.err)
+					}
+				}
+				w.awaitSame(servers...)
+				inc, _ := page.current()
+				var order []int
+				for _, e := range inc.node.Entries(1, page.State().LastIndex) {
+					c, _ := kv.DecodeCommand(e.Data)
+					if i, err := strconv.Atoi(c.Value); err == nil && !slices.Contains(order, i) {
+						order = append(order, i)
+					}
+				}
+				if len(order) != want || !slices.IsSorted(order) {
+					t.Errorf("the writes take effect in the order %v", order)
+				}
+			})
+		})
+	}
 }
 
 func TestManyCommandsOnAFollower(t *testing.T) {

@@ -13,10 +13,10 @@ import (
 // command waits for two things:
 //
 //   - an upgrade of the cluster, if it needs a newer version: see upgrade.go;
-//   - the results of earlier commands of another kind on the same keys. A read bypasses the log, and a write may have
-//     to be sent again, so either could otherwise be overtaken.
+//   - the results of earlier commands of another kind on the same keys. A read bypasses the log, and the page's
+//     ephemeral keys follow the results of its writes, so either would otherwise be out of order.
 //
-// All other commands are pipelined, and the node sends and resends them in order.
+// All other commands are pipelined, and the node keeps their order: see raft/node/internal/proposal.
 
 // maxQueued limits the commands that wait in a commandQueue. Further ones fail with CodeOverloaded.
 const maxQueued = kv.MaxOutstanding

@@ -27,7 +27,8 @@ type Forwarded struct {
 	// loads has the number and total size of each server's waiting commands. Servers without any have no entry.
 	loads map[raft.ID]load
 	// replies has the replies that are not sent yet, in order. Flush limits them to maxForwardedBytes per server.
-	replies map[raft.ID][]wire.ProposalReply
+	replies  map[raft.ID][]wire.ProposalReply
+	sequence sequence
 }
 
 // waiter identifies a forwarded command whose sender waits for the result.
@@ -42,29 +43,46 @@ type load struct{ commands, bytes int }
 
 // Handle appends the commands that a member has forwarded, or refuses them.
 func (f *Forwarded) Handle(r *Round, from raft.ID, kind raft.EntryKind, commands []wire.Proposal) {
-	for _, q := range commands {
-		if l := f.loads[from]; l.commands >= MaxForwarded ||
-			l.commands > 0 && l.bytes+len(q.Command) > maxForwardedBytes {
-			code := wire.CodeOverloaded
-			if f.waiters.First() <= r.Log.View().CommitIndex {
-				code = wire.CodeUnavailable // only this server's state machine is behind, so the sender should retry
-			}
-			f.reply(from, wire.ProposalReply{Request: q.Request, Code: code, Leader: r.self()})
+	f.sequence.enter(r.Log.View().Term)
+	for i, q := range commands {
+		refusal := f.append(r, from, kind, q)
+		if refusal.Code == wire.CodeOK {
 			continue
 		}
-		index, term, err := r.append(kind, q.Command)
-		if err == nil {
-			f.await(index, waiter{from, q.Request, len(q.Command), term})
-			continue
+		// The later commands must not overtake this one, so they get the same answer.
+		for _, q := range commands[i:] {
+			refusal.Request = q.Request
+			f.reply(from, refusal)
 		}
-		reply := wire.ProposalReply{Request: q.Request, Code: wire.CodeNotLeader, Leader: r.Log.View().Leader}
-		if errors.Is(err, raft.ErrOverloaded) {
-			reply.Code = wire.CodeOverloaded
-		} else if errors.Is(err, raft.ErrTransferring) || reply.Leader == raft.None {
-			reply.Code = wire.CodeUnavailable
-		}
-		f.reply(from, reply)
+		return
 	}
+}
+
+// append appends a forwarded command and returns the zero reply, or returns the reason why it cannot.
+func (f *Forwarded) append(r *Round, from raft.ID, kind raft.EntryKind, q wire.Proposal) (refusal wire.ProposalReply) {
+	if l := f.loads[from]; l.commands >= MaxForwarded || l.commands > 0 && l.bytes+len(q.Command) > maxForwardedBytes {
+		code := wire.CodeOverloaded
+		if f.waiters.First() <= r.Log.View().CommitIndex {
+			code = wire.CodeUnavailable // only this server's state machine is behind, so the sender should retry
+		}
+		return wire.ProposalReply{Code: code, Leader: r.self()}
+	}
+	if !f.sequence.allows(from, q) {
+		return wire.ProposalReply{Code: wire.CodeUnavailable, Index: f.sequence.last[from] + 1}
+	}
+	index, term, err := r.append(kind, q.Command)
+	if err == nil {
+		f.sequence.appended(from, q)
+		f.await(index, waiter{from, q.Request, len(q.Command), term})
+		return wire.ProposalReply{}
+	}
+	refusal = wire.ProposalReply{Code: wire.CodeNotLeader, Leader: r.Log.View().Leader}
+	if errors.Is(err, raft.ErrOverloaded) {
+		refusal.Code = wire.CodeOverloaded
+	} else if errors.Is(err, raft.ErrTransferring) || refusal.Leader == raft.None {
+		refusal.Code = wire.CodeUnavailable
+	}
+	return refusal
 }
 
 // await adds a waiter. It replaces the waiter for an earlier entry at that index, which was never committed.
