@@ -57,6 +57,8 @@ func (p *Policy) silentMembers(c *Cluster) (away []raft.ID, due map[raft.ID]time
 		others := len(conf.Members()) - len(silent)
 		kept := min(keptAway, max(0, raft.MaxMembers-keptAway-others))
 		silent = silent[:max(0, len(silent)-kept)]
+	} else {
+		silent = p.withoutNeeded(c, silent)
 	}
 	due = map[raft.ID]time.Duration{}
 	var voters []raft.ID // the silent voters

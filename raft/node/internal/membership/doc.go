@@ -18,4 +18,5 @@
 //     and has stored the entries that were committed before it.
 //  6. With a dynamic quorum, votes move only to an odd number of servers on different devices, which include the host
 //     if it is present, and of which a majority has just answered.
+//  7. With a fixed quorum, always-on members that have a majority of Policy.Voters keep it, except on request.
 package membership

@@ -62,6 +62,8 @@ type Cluster struct {
 	// Devices selects a dynamic quorum unless it is nil. It has the servers that may vote, grouped by device. The first
 	// device is the host, which is preferred.
 	Devices [][]raft.ID
+	// AlwaysOn has the members that are meant to run all the time, if others are not. It applies to a fixed quorum.
+	AlwaysOn []raft.ID
 }
 
 // Decision is what a leader should do now.

@@ -172,6 +172,11 @@ func randomCluster(r *rand.Rand) (*Policy, *Cluster) {
 			}
 		}
 	}
+	for _, id := range c.Configuration.Members() {
+		if r.IntN(2) == 0 {
+			c.AlwaysOn = append(c.AlwaysOn, id)
+		}
+	}
 	for id := raft.ID(1); id <= 10; id++ {
 		switch member := c.Configuration.IsMember(id); {
 		case r.IntN(8) > 0:
@@ -217,6 +222,9 @@ func TestDecisionsKeepTheInvariants(t *testing.T) {
 				return progress[v].LastHeard > requested.time && (v == c.ID || progress[v].Match >= requested.committed)
 			})
 			check(5, away || !before.IsVoter(id) || 2*len(unready) < len(d.Voters))
+		}
+		if c.Devices == nil && len(d.Requested) == 0 && len(c.alwaysOn(before.Voters)) >= 3 {
+			check(7, len(c.alwaysOn(d.Voters)) >= 3)
 		}
 		promoted := slices.ContainsFunc(before.Learners, after.IsVoter)
 		demoted := slices.ContainsFunc(d.Learners, before.IsVoter)
