@@ -5,6 +5,8 @@ import "fmt"
 // evict.go: keeps the log out of memory between two snapshots. Snapshots of a large state must be rare, because each
 // writes the whole state, so the log between them is large, too. A driver may evict applied entries, which then remain
 // only in storage. A follower that needs an evicted entry waits until the driver has taken a new snapshot.
+//
+// A driver may also withhold entries from new learners, which then wait for a snapshot in the same way.
 
 // Evict deletes the entries up to index from memory, as far as they are applied and durable. The driver must then take
 // a snapshot of a later index whenever NeedsSnapshot returns true.
@@ -39,7 +41,21 @@ func (c *Core) loadEvicted(last *Snapshot) error {
 	return nil
 }
 
-// NeedsSnapshot reports whether this server is the leader and a responsive follower needs evicted entries.
+// Withhold makes a leader send a learner with an empty log a snapshot that reaches at least index, and no entry up to
+// there. The driver must take such a snapshot, or lower the index, whenever NeedsSnapshot returns true. Voters are
+// exempt, because the entries that the snapshot waits for might need their acknowledgment.
+func (c *Core) Withhold(index uint64) { c.withheld = index }
+
+// baseFor returns the index up to which the leader sends a follower no entries.
+func (c *Core) baseFor(p *progress) uint64 {
+	isEmpty := p.next == 1 && p.snapshot == nil
+	if isEmpty && !c.Configuration().IsVoter(p.id) {
+		return max(c.log.base, c.withheld)
+	}
+	return c.log.base
+}
+
+// NeedsSnapshot reports whether this server is the leader and a responsive follower needs evicted or withheld entries.
 func (c *Core) NeedsSnapshot() bool {
 	for _, p := range c.peers {
 		if c.awaitsSnapshot(p) && !c.silent(p) {
@@ -51,7 +67,8 @@ func (c *Core) NeedsSnapshot() bool {
 
 // awaitsSnapshot reports whether neither the log nor the latest snapshot can bring a follower up to date.
 func (c *Core) awaitsSnapshot(p *progress) bool {
-	return p.next <= c.log.base && c.SnapshotIndex() < c.log.base
+	base := c.baseFor(p)
+	return p.next <= base && c.SnapshotIndex() < base
 }
 
 // sendEvicted sends the heartbeat for a follower that awaits a snapshot. It probes with the oldest entry whose term the

@@ -34,6 +34,40 @@ func TestFollowerThatNeedsEvictedEntriesWaitsForASnapshot(t *testing.T) {
 	}
 }
 
+func TestEmptyLearnerGetsNoWithheldEntry(t *testing.T) {
+	const voter, learner = 3, 4
+	cfg := testConfig()
+	cfg.SnapshotChunkBytes, cfg.MaxInflightMessages = 1, 1
+	c := lead(t, cfg, 3)
+	commitOne(t, c)
+	must.Succeed(t, c.Compact(c.lastApplied, []byte("past")))
+	reconfigure(t, c, []ID{1, 2, voter}, []ID{learner})
+	acknowledge(t, c, c.log.lastIndex(), 2)
+	c.Withhold(maxIndex)
+	isEmpty := func(id ID) []Message {
+		c.peer(id).match = 0
+		return step(t, c, Message{Type: AppendEntriesReply, From: id, Term: 2, LogIndex: c.peer(id).next - 1, Reject: true})
+	}
+	if m := only(t, isEmpty(voter), AppendEntries, voter); len(m.Entries) == 0 || c.NeedsSnapshot() {
+		t.Fatalf("a voter gets %+v", m)
+	}
+	for _, m := range append(isEmpty(learner), timeout(t, c)...) {
+		if m.To == learner && (len(m.Entries) > 0 || m.Type == InstallSnapshot) || !c.NeedsSnapshot() {
+			t.Fatalf("it sends %+v, and needs a snapshot: %t", m, c.NeedsSnapshot())
+		}
+	}
+	must.Succeed(t, c.Compact(c.lastApplied, []byte("present")))
+	c.Withhold(c.lastApplied)
+	if m := only(t, drain(t, c), InstallSnapshot, learner); m.LogIndex != c.lastApplied || c.NeedsSnapshot() {
+		t.Fatalf("it sends %+v", m)
+	}
+	c.Withhold(maxIndex)
+	arrived := Message{Type: InstallSnapshotReply, From: learner, Term: 2, LogIndex: c.lastApplied, Hint: 1}
+	if m := only(t, step(t, c, arrived), InstallSnapshot, learner); m.Chunk.Offset != 1 {
+		t.Errorf("the transfer continues with %+v", m)
+	}
+}
+
 func TestEvictKeepsWhatIsNotAppliedOrNotSaved(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	commitOne(t, c)

@@ -14,7 +14,7 @@ func (c *Core) replicate() {
 		case p.snapshot != nil:
 			c.sendSnapshot(p)
 			continue
-		case p.next <= c.log.base:
+		case p.next <= c.baseFor(p):
 			c.beginSnapshot(p)
 			c.sendSnapshot(p)
 			continue
@@ -83,7 +83,7 @@ func (c *Core) sendHeartbeat(p *progress) {
 	case p.snapshot != nil:
 		p.resent = p.resent && c.mayBeInFlight(p)
 		c.sendChunk(p, 0)
-	case p.next <= c.log.base:
+	case p.next <= c.baseFor(p):
 		c.beginSnapshot(p)
 	default:
 		c.sendEntries(p, nil)
@@ -129,7 +129,7 @@ func (c *Core) heartbeat() {
 			continue
 		}
 		p.heartbeatAt = c.now
-		nextIsInLog := p.next > c.log.base && p.next <= c.log.lastIndex()
+		nextIsInLog := p.next > c.baseFor(p) && p.next <= c.log.lastIndex()
 		if p.probesLog() && nextIsInLog && !c.mayBeInFlight(p) {
 			c.sendAppend(p)
 		} else {

@@ -10,8 +10,8 @@ const (
 	OK Code = iota
 	// Mismatch: a CAS found a value that it did not expect, and changed nothing.
 	Mismatch
-	// SessionExpired: not applied, since the map does not know the session. An earlier copy of the
-	// command may have been applied.
+	// SessionExpired: not applied, since the map no longer knows the session, or the command's result. An earlier copy
+	// of the command may have been applied.
 	SessionExpired
 	// Refused: not applied, because of a limit of the map, or because the command cannot be read.
 	// The result's Value has the reason.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 )
 
 // snapshot.go: the whole state of a Map as bytes. A server that lacks the beginning of the log starts from a snapshot.
@@ -32,7 +33,22 @@ var ErrSnapshotVersion = errors.New("unknown version")
 
 // Snapshot returns the whole state: keys and values, and the sessions with their order and results.
 // Equal states have equal snapshots, of at most MaxSnapshot bytes.
-func (m *Map) Snapshot() []byte {
+func (m *Map) Snapshot() []byte { return m.snapshot(func(r Result) Result { return r }) }
+
+// RedactedSnapshot is like Snapshot, but has no values other than those that keys have now. A remembered result with a
+// value, such as that of a Delete, is replaced. A repetition of its command still has no effect, but gets
+// SessionExpired from a map that has restored the snapshot.
+func (m *Map) RedactedSnapshot() []byte { return m.snapshot(Result.redacted) }
+
+// redacted returns a result without its value. It keeps the size, on which the outcome of later commands depends.
+func (r Result) redacted() Result {
+	if !r.Found || r.Value == "" {
+		return r
+	}
+	return Result{Code: SessionExpired, Value: strings.Repeat(" ", len(r.Value))}
+}
+
+func (m *Map) snapshot(asStored func(Result) Result) []byte {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	// This capacity suffices, because entries and results count more toward the limits than their encoding takes.
@@ -52,19 +68,19 @@ func (m *Map) Snapshot() []byte {
 	}
 	dst = binary.AppendUvarint(dst, uint64(m.sessions.order.Len()))
 	for e := m.sessions.order.Front(); e != nil; e = e.Next() {
-		dst = e.Value.(*session).appendTo(dst)
+		dst = e.Value.(*session).appendTo(dst, asStored)
 	}
 	return dst
 }
 
-func (s *session) appendTo(dst []byte) []byte {
+func (s *session) appendTo(dst []byte, asStored func(Result) Result) []byte {
 	dst = binary.AppendUvarint(dst, s.id)
 	dst = binary.AppendUvarint(dst, s.done)
 	dst = binary.AppendUvarint(dst, uint64(len(s.results)))
 	next := s.done
 	for _, seq := range slices.Sorted(maps.Keys(s.results)) {
 		dst = binary.AppendUvarint(dst, seq-next)
-		dst = s.results[seq].AppendTo(dst)
+		dst = asStored(s.results[seq]).AppendTo(dst)
 		next = seq + 1
 	}
 	return dst

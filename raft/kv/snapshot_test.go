@@ -28,6 +28,31 @@ func populatedMap(t testing.TB) *world {
 	return w
 }
 
+func TestRedactedSnapshotLacksReturnedValuesButStillDeduplicates(t *testing.T) {
+	m, session := NewMap(), NewSession(1)
+	var commands [][]byte
+	for i, c := range []Command{{Op: OpenSession}, {Op: Put, Key: "k", Value: "secret"}, {Op: Get, Key: "k"},
+		{Op: CAS, Key: "k", Old: "other"}, {Op: Delete, Key: "k"}, {Op: Put, Key: "k", Value: "present"}} {
+		if i > 0 {
+			must.Succeed(t, session.Stamp(&c))
+		}
+		command, err := c.AppendTo(nil)
+		must.Succeed(t, err)
+		m.Apply(uint64(i+1), command)
+		commands = append(commands, command)
+	}
+	snapshot, restored := m.RedactedSnapshot(), NewMap()
+	must.Succeed(t, restored.Restore(snapshot))
+	if bytes.Contains(snapshot, []byte("secret")) || restored.sessions.bytes != m.sessions.bytes {
+		t.Fatalf("the snapshot is %q", snapshot)
+	}
+	for i, want := range []Code{OK, SessionExpired, SessionExpired, SessionExpired, OK} {
+		if r, _ := DecodeResult(restored.Apply(9, commands[i+1])); r.Code != want || restored.Sum() != m.Sum() {
+			t.Errorf("the repetition of command %d gives %+v, and the entries %v", i+1, r, restored.Entries())
+		}
+	}
+}
+
 func TestSnapshotBytes(t *testing.T) {
 	want := "\x01" +
 		"\x02\x01a\x00\x06colour\x03red" +

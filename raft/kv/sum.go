@@ -8,7 +8,8 @@ import (
 )
 
 // Sum returns a hash of the whole state: keys, values and owners, and the sessions with their order and
-// results. Maps that have applied the same commands have equal sums. Tests compare servers by them.
+// results, as far as RedactedSnapshot keeps them. Maps that have applied the same commands have equal sums. Tests
+// compare servers by them.
 func (m *Map) Sum() uint64 {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -30,7 +31,7 @@ func (m *Map) Sum() uint64 {
 		buf = binary.AppendUvarint(buf, s.done)
 		buf = binary.AppendUvarint(buf, uint64(len(s.results)))
 		for _, seq := range slices.Sorted(maps.Keys(s.results)) {
-			buf = s.results[seq].AppendTo(binary.AppendUvarint(buf, seq))
+			buf = s.results[seq].redacted().AppendTo(binary.AppendUvarint(buf, seq))
 			flush()
 		}
 	}

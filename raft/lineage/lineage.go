@@ -43,6 +43,8 @@ type Record struct {
 	Data uint64        `json:"data,omitempty"`
 	// Discarded has the histories that people have given up in favor of this one, the latest last.
 	Discarded []Discard `json:"discarded,omitempty"`
+	// Fence is added to the log indexes that serve as the fencing tokens of the room's locks.
+	Fence uint64 `json:"fence,omitempty"`
 }
 
 // Successor returns the record of a new history that inherits r's log up to the given position.

@@ -41,6 +41,10 @@ type Config struct {
 	// MayTakeOver, if set, reports whether this server may request leadership from a leader with high latency: see
 	// placement.go. The event loop calls it, so it must not block.
 	MayTakeOver func() bool
+	// WithholdsPast, if set, reports whether a member that joins gets a new snapshot, and none of the earlier entries:
+	// see withhold.go. Once it has returned true, it must keep doing so. It is only for Start. The event loop calls it,
+	// so it must not block.
+	WithholdsPast func() bool
 	// Grace is meant for tests. If it is set, it returns the argument for raft.Core.SetGrace. The event loop calls it,
 	// so it must not block.
 	Grace func() time.Duration
@@ -59,6 +63,10 @@ type Config struct {
 	// vote each to an odd number of the devices that answer, and makes all other members learners. With one voter, a
 	// write is acknowledged when only that server has it. The event loop calls Devices, so it must not block.
 	Devices func() [][]raft.ID
+	// AlwaysOn, if set, returns the members that are meant to run all the time, in a cluster whose other members come
+	// and go. With a fixed quorum, they get and keep a majority of the votes. The event loop calls AlwaysOn, so it must
+	// not block.
+	AlwaysOn func() []raft.ID
 	// RemoveAfter is how long a member may be disconnected before this server, as the leader, removes it. A voter
 	// is removed only if that lowers the quorum. With 0, no member is removed. SetRemoveAfter changes it.
 	RemoveAfter time.Duration

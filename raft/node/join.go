@@ -109,6 +109,9 @@ func (n *Node) changeMembers(now time.Duration) bool {
 	if n.cfg.Devices != nil {
 		known.Devices = n.cfg.Devices()
 	}
+	if n.cfg.AlwaysOn != nil {
+		known.AlwaysOn = n.cfg.AlwaysOn()
+	}
 	d := m.policy.Decide(&known)
 	m.next, m.due = d.Next, d.Due
 	if n.cfg.Devices != nil && len(known.Progress) > 0 {

@@ -42,6 +42,10 @@ type snapshots struct {
 	err     error         // why the last attempt failed, if it did
 	saves   []snapshotSave
 	waiting []snapshotWaiter
+	// isCurrent is set if this node has taken the latest snapshot, and has applied no command since. New members get
+	// that snapshot until sharedUntil: see withhold.go.
+	isCurrent   bool
+	sharedUntil time.Duration
 }
 
 // snapshotSave identifies an unfinished save that contains a snapshot: the save's number and the snapshot's last index.
@@ -94,6 +98,7 @@ func (n *Node) snapshotNow(done func(uint64, error)) {
 func (n *Node) restored(index uint64, size int) {
 	s := &n.snapshots
 	n.applied, s.index, s.size, s.err = index, max(s.index, index), size, nil
+	s.isCurrent = false
 	n.proposals.Restored(index)
 	n.forwarded.Restored(index)
 	n.emit(Event{Kind: EventRestored, Index: index, Size: size})
@@ -109,7 +114,7 @@ func (n *Node) checkSnapshotSize(size int) error {
 // compacted updates the node's bookkeeping after this server has passed a new snapshot to the core.
 func (n *Node) compacted(index uint64, size int) {
 	s := &n.snapshots
-	s.index, s.size, s.err = index, size, nil
+	s.index, s.size, s.err, s.isCurrent = index, size, nil, true
 	n.emit(Event{Kind: EventSnapshot, Index: index, Size: size})
 }
 
