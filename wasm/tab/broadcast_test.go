@@ -19,7 +19,10 @@ import (
 // ofThree runs a test in virtual time with three tabs of one browser.
 func ofThree(t *testing.T, test func(t *testing.T, w *world, servers []*testServer)) {
 	t.Helper()
-	virtualWorld(t, func(t *testing.T, w *world) { test(t, w, w.tabs(3, "broadcast")) })
+	virtualWorld(t, func(t *testing.T, w *world) {
+		w.teaches = true
+		test(t, w, w.tabs(3, "broadcast"))
+	})
 }
 
 // tabs starts n servers in tabs of one browser and waits until they form a cluster over one transport.

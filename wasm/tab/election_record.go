@@ -194,7 +194,7 @@ func (t *electionTrace) finish(first view.ElectionEvent) {
 }
 
 // ElectionRecord returns what this server sent and received during the last change of leader. It returns nil if there
-// was none since the server started, or if Config.RecordsElections is not set.
+// was none since the server started, or if Config.Teaches is not set.
 func (s *Server) ElectionRecord() *view.ElectionRecord {
 	inc, _ := s.current()
 	if inc == nil || inc.trace == nil {

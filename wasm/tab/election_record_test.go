@@ -47,7 +47,7 @@ func wantRecord(t *testing.T, s *testServer, pattern string, peers ...*testServe
 
 // electAfter starts three recording servers, and lets lose get rid of their leader.
 func electAfter(w *world, lose func(old *testServer)) (old, winner, voter *testServer) {
-	w.recordsElections = true
+	w.teaches = true
 	servers := w.tabs(3, "broadcast")
 	old = w.awaitLeader(servers...)
 	rest := without(servers, old)
@@ -125,7 +125,7 @@ func TestWinnerHasARecordWhicheverServerWasLost(t *testing.T) {
 	for position := range 3 {
 		t.Run(strconv.Itoa(position), func(t *testing.T) {
 			virtualWorld(t, func(t *testing.T, w *world) {
-				w.recordsElections = true
+				w.teaches = true
 				servers := w.tabs(3, "broadcast")
 				slices.SortFunc(servers, func(a, b *testServer) int { return cmp.Compare(a.id, b.id) })
 				old := servers[position]
@@ -147,7 +147,7 @@ func TestWinnerHasARecordWhicheverServerWasLost(t *testing.T) {
 
 func TestRecordKnowsWhoWasConnected(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		w.recordsElections, w.settings = true, view.Settings{}
+		w.teaches, w.settings = true, view.Settings{}
 		servers := w.tabs(3, "broadcast")
 		old := w.awaitLeader(servers...)
 		closed, survivor := without(servers, old)[0], without(servers, old)[1]
@@ -169,7 +169,7 @@ func TestRecordKnowsWhoWasConnected(t *testing.T) {
 
 func TestRecordEndsWhenAConnectionChangesAfterTheElection(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		w.recordsElections = true
+		w.teaches = true
 		_, winner, voter := electAfter(w, func(old *testServer) { old.Leave() })
 		inc, _ := winner.current()
 		term := winner.State().Term + 1

@@ -59,6 +59,9 @@ type ephemeralKeys struct {
 	locks           map[string]*Lock
 	checkedAt       time.Duration // when the locks were last checked; 0 if there are no locks
 	leaderlessSince time.Duration // when the leader was lost; 0 while a leader is known
+	// base is the base of fencing tokens in the value history of historyKey.
+	base    uint64
+	history string
 }
 
 func (p *ephemeralKeys) init(inc *incarnation) {

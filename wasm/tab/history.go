@@ -15,7 +15,7 @@ import (
 
 // This file derives the lineage.Record of a server from its log. conflict.go compares such records.
 
-// historyKey holds a storedHistory as JSON. It is unset in a room that has only ever had one cluster.
+// historyKey holds a storedHistory as JSON. It is unset until there is something to record.
 const historyKey = kv.Hidden + "history"
 
 // maxRivals limits storedHistory.Rivals. Further conflicts are reported only while their servers are connected.
@@ -28,6 +28,8 @@ type storedHistory struct {
 	Rivals []lineage.Record `json:"rivals,omitempty"`
 	// WithoutHost is set from when a guest forces the cluster until the room's creator joins it.
 	WithoutHost bool `json:"withoutHost,omitempty"`
+	// Peers has the members that run outside a browser: see peers.go.
+	Peers []raft.ID `json:"peers,omitempty"`
 }
 
 // decodeHistory reads the value of historyKey. A cluster that an older version has forced inherits the value of its
@@ -48,6 +50,7 @@ func (h storedHistory) encode() string {
 func (h *storedHistory) discard(others []lineage.Record) {
 	for _, other := range others {
 		h.Record = h.Discarding(other)
+		h.outrank(other)
 		h.Rivals = slices.DeleteFunc(slices.Clone(h.Rivals), func(r lineage.Record) bool {
 			return r.ID == other.ID || other.HasWritesOf(r)
 		})

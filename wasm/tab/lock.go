@@ -27,6 +27,7 @@ type Lock struct {
 	// behind is closed when another entry has been found ahead of this one.
 	behind   chan struct{}
 	fence    uint64
+	base     uint64      // the part of fence that is no log index: see fence.go
 	isLost   bool        // lost is closed
 	isBehind bool        // behind is closed
 	lease    *time.Timer // releases the lock unless the lease is renewed; nil without a lease
@@ -280,16 +281,16 @@ func (p *ephemeralKeys) updateLocks(now time.Duration, st node.Status, owned []k
 	doubt := p.leaderlessSince > 0 && now-p.leaderlessSince >= lockDoubtAfter || p.checkedAt > 0 &&
 		now-p.checkedAt >= lockDoubtAfter
 	p.checkedAt = now
-	places := p.placesOfLocks(owned)
+	places, base := p.placesOfLocks(owned), p.fenceBase(st.Cluster)
 	for _, l := range p.locks {
 		if l.isLost {
 			continue
 		}
 		switch place, isQueued := places[l]; {
-		case !isQueued || doubt && l.fence > 0:
+		case !isQueued, l.fence > 0 && (doubt || l.base != base):
 			l.lose()
 		case place.isFirst && l.fence == 0 && !doubt:
-			l.fence = place.since
+			l.fence, l.base = base+place.since, base
 			close(l.held)
 		case !place.isFirst && !l.isBehind:
 			l.isBehind = true

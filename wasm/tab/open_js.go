@@ -39,8 +39,8 @@ type Page struct {
 	Delete bool
 	// ExtrasAtStart is the value for Extras.AtStart: only a freshly opened page may run extra servers.
 	ExtrasAtStart bool
-	// RecordsElections is the value for Config.RecordsElections.
-	RecordsElections bool
+	// Teaches is the value for Config.Teaches.
+	Teaches bool
 	// If this program runs an extra server (see extras.go), Extra is the ID of that server, and Host is the ID of the
 	// page's own server. Both are raft.None if the program runs the page's own server.
 	Extra, Host raft.ID
@@ -175,7 +175,7 @@ func (p *Page) openOwn(d *disk.Disk, c Config, observer func(view.Event)) (*Serv
 	}
 	c.Store, c.LastOpened, c.Observer, c.WantsMessages = store, store.lastOpened, observer, p.WantsMessages
 	c.Quorum, c.LocalNetworkDenied = p.Quorum, p.watchLocalNetwork()
-	c.RecordsElections, c.CheckOwner = p.RecordsElections, store.ownerCheck()
+	c.Teaches, c.CheckOwner = p.Teaches, store.ownerCheck()
 	c.Ephemeral, c.EphemeralChanged = p.Ephemeral, func(key string, held *HeldKey) {
 		p.Request("ephemeral", map[string]any{"key": key, "held": held})
 	}

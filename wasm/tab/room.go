@@ -1,6 +1,7 @@
 package tab
 
 import (
+	"strings"
 	"time"
 
 	"tabraft/raft/kv"
@@ -19,22 +20,29 @@ import (
 // browser, the server continues with the same identity, since its storage does not depend on the key. If another tab of
 // its browser has stored the new link, the server follows that by itself.
 
-// linkKey holds the fragment of the room's newest link. It is unset until the first rotation.
+// linkKey holds the room's newest link, as a linkRecord. It is unset until the first rotation.
 const linkKey = kv.Hidden + "link"
 
 // NewLink rotates the room's key. It needs a quorum.
 func (s *Server) NewLink() error {
+	inc, stopped := s.running()
+	if stopped != nil {
+		return stopped
+	}
 	old, failed := s.doSync(kv.Command{Op: kv.Get, Key: linkKey}) // the local copy may lack earlier rotations
 	if failed != nil {
 		return failed
 	}
-	change := kv.Command{Op: kv.CAS, Key: linkKey, OldAbsent: old.Value == nil}
+	stored := ""
 	if old.Value != nil {
-		change.Old = *old.Value
-		s.changeRoom(change.Old) // so that the next key counts as newer than that one
+		stored = *old.Value
+		s.changeRoom(stored) // so that the next key counts as newer than that one
 	}
-	change.Value = s.currentRoom().RotateKey().Fragment()
-	if _, err := s.doSync(change); err != nil && err.Code != CodeMismatch { // a mismatch is a concurrent rotation
+	before := s.currentRoom()
+	next, _ := inc.completeLink(stored)
+	next.isForked = false
+	_, err := s.doSync(next.rotatedTo(before.RotateKey()).replacing(stored))
+	if err != nil && err.Code != CodeMismatch {
 		return err
 	}
 	link, failed := s.doSync(kv.Command{Op: kv.Get, Key: linkKey})
@@ -43,6 +51,9 @@ func (s *Server) NewLink() error {
 	}
 	if link.Value != nil {
 		s.changeRoom(*link.Value)
+	}
+	if !s.currentRoom().Newer(before) { // the mismatch came from keepLink, and not from a concurrent rotation
+		return s.NewLink()
 	}
 	return nil
 }
@@ -70,6 +81,10 @@ func (inc *incarnation) followLink() {
 	if link != inc.link {
 		inc.link = link
 		go inc.s.changeRoom(link)
+		if strings.HasSuffix(link, forkMark) {
+			inc.s.cfg.Logger.Warn("two histories of this room have each made a new link, so a revoked one may work again; " +
+				"make another with newLink()")
+		}
 	}
 }
 
@@ -91,9 +106,13 @@ func (s *Server) followStoredLink() {
 func (s *Server) changeRoom(link string) {
 	s.roomChangeMu.Lock()
 	defer s.roomChangeMu.Unlock()
-	room, err := client.ParseFragment(link)
-	if now := s.currentRoom(); err != nil || room.ID() != now.ID() || now.Newer(room) {
+	record, now := decodeLink(link), s.currentRoom()
+	room := record.room
+	if room.ID() != now.ID() || now.Newer(room) {
 		return // an old entry is being replayed, or the value is invalid
+	}
+	if record.isSiblingOf(now) && !record.isForked {
+		return // the user has opened the link of another history, and keepLink records that
 	}
 	if err := s.cfg.Store.SetRoom(room); err != nil && s.Err() == nil {
 		s.cfg.Logger.Warn("the room's new link could not be stored", "error", err)

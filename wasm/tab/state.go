@@ -36,6 +36,8 @@ func (s *Server) facts() view.Facts {
 	}
 	f.Node = inc.node.Status()
 	f.Run = inc.facts(f.Node.Configuration.Members())
+	link, _ := inc.machine.Get(linkKey)
+	f.LinksForked = strings.HasSuffix(link, forkMark)
 	f.Run.WithoutHost = inc.isWithoutHost(f.Node.Cluster)
 	if f.Node.Leader == raft.None {
 		f.Run.Newer = inc.newerConfiguration(f.Node)

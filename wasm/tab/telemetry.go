@@ -82,6 +82,10 @@ type digest struct {
 	Configuration string          `json:"configuration,omitempty"`
 	// CountsChoices is set with History. Servers of protocol 1 expect it.
 	CountsChoices bool `json:"countsChoices,omitempty"`
+	// InApplication is set by a page that has called join(): see present.go.
+	InApplication bool `json:"inApplication,omitempty"`
+	// Rotations lists the room's links that the server knows of: see rotations.go.
+	Rotations string `json:"rotations,omitempty"`
 	// Activity is the server's step toward a quiet room.
 	Activity activity `json:"activity,omitempty"`
 }

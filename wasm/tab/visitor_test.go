@@ -199,7 +199,7 @@ func (b *visitorBrowser) doInTab(tab *visitorTab, r visitorRequest) any {
 func (b *visitorBrowser) newRoom() *visitorRoom {
 	w, truth := newVirtualWorld(b.t), newRoomTruth(b.clock)
 	w.random, w.clock, w.browser, w.device = b.random, b.clock, meshtest.NewBrowser(), 1
-	w.recordsElections, w.settings.HandOver = true, false // as in www/src/room/boot.ts
+	w.teaches, w.settings.HandOver = true, false // as in www/src/room/boot.ts
 	w.onEvent, w.onSave = truth.noteEvent, truth.noteSave
 	browser := w.closeAll()
 	browser.homes = []*memoryHome{w.creatorHome()}

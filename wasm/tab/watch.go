@@ -30,6 +30,7 @@ func (inc *incarnation) watchRoom() {
 			ticks = nil
 		}
 		inc.updateQuorumRule()
+		inc.keepLink()
 		inc.compareHistories()
 		inc.switchToNewerExtra()
 		inc.reads.expire(inc.s.cfg.Clock.Now())

@@ -22,6 +22,8 @@ type Facts struct {
 	Room   client.Room
 	Page   string // address of the page that invitations open
 	Guest  bool   // the room was not created in this browser
+	// LinksForked is set if two histories have each rotated the room's key.
+	LinksForked bool
 	// InApplication is set if the server belongs to an application that has called join(), not to one of tabraft's own
 	// pages.
 	InApplication bool
@@ -97,7 +99,7 @@ func (f *Facts) State() State {
 	s := State{
 		Standing: StandingOf(st, f.Tab),
 		ID:       f.ID, Name: Name(f.ID), Device: f.Device,
-		Room:          RoomState{Name: f.Room.Name, Link: f.Room.Link(f.Page), Guest: f.Guest},
+		Room:          RoomState{Name: f.Room.Name, Link: f.Room.Link(f.Page), Guest: f.Guest, NeedsNewLink: f.LinksForked},
 		Voting:        Voting{Quorum: QuorumFixed},
 		FirstIndex:    max(st.FirstIndex, 1),
 		Configuration: configurationState(st),

@@ -125,6 +125,9 @@ type RoomState struct {
 	Link string `json:"link"`
 	// True if the room was created in another browser or for a class. The page's plain URL does not open such a room.
 	Guest bool `json:"guest"`
+	// True if two histories of the room have each called newLink(), so that one may have invited somebody whom the other
+	// has excluded. Another newLink() resets it.
+	NeedsNewLink bool `json:"needsNewLink"`
 }
 
 // Voting is the room's rule for choosing voters, as far as this server has applied the log.

@@ -206,7 +206,7 @@ export interface State extends Standing {
    * reload and in every room, until the site's data is deleted. */
   device: string;
   /** The room, and its invitation. */
-  room: { name: string; link: string; guest: boolean };
+  room: { name: string; link: string; guest: boolean; needsNewLink: boolean };
   /** Id of the cluster; empty before this server is in a cluster. */
   cluster: string;
   /** Id of the server to which this leader is handing leadership. Otherwise empty. */
@@ -714,8 +714,8 @@ export interface Page {
   settings: Partial<Settings>;
   /** Restricts extra servers to a freshly opened page that finds nobody. */
   extrasAtStart: boolean;
-  /** Makes the server keep the messages of the last election, for a replay. */
-  recordsElections?: boolean;
+  /** Makes the server keep the messages of the last election, for a replay, and send its log to new members. */
+  teaches?: boolean;
   /** For an extra server: its ID, and that of the page's own server. */
   extra?: string;
   host?: string;

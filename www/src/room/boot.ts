@@ -59,7 +59,7 @@ export async function boot(report: BootReport): Promise<void> {
     fragment: location.hash,
     settings: storedSettings(),
     extrasAtStart: true,
-    recordsElections: true,
+    teaches: true,
   };
   const program = loadProgram(address("wasm"), (arrived) => {
     if (arrived === size) report.progress("Compiling the server program", 1);

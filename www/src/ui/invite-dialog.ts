@@ -68,9 +68,9 @@ export class InviteDialog extends HTMLElement {
     });
   }
 
-  /** Opens the dialog for a link, whose host may be localhost. */
-  async open(own: string): Promise<void> {
-    this.#renew.open = false;
+  /** Opens the dialog for a link, whose host may be localhost. With `offersNew`, the button for a new link is shown. */
+  async open(own: string, offersNew = false): Promise<void> {
+    this.#renew.open = offersNew;
     const state = this.room?.state;
     this.#renew.hidden = own !== state?.room.link;
     if (state) say(this.#consequence, newLinkText(state));

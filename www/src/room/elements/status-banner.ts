@@ -11,6 +11,7 @@ import { isPhone, pausedTabsText } from "../phone";
 import { at } from "../../ui/site";
 import type { ConflictDialog } from "./conflict-dialog";
 import type { ForceCluster } from "./force-cluster";
+import type { RoomInvite } from "./room-invite";
 import {
   allCommitted,
   welcomeBackText,
@@ -54,6 +55,13 @@ function forceClusterRemedy({ conflicts, gone }: State): readonly [label: string
 /** Reports whether the students have left the class's room, and only the teacher remains. */
 function classHasLeft({ gone, members, room }: State): boolean {
   return isClassRoom(room) && gone.length > 0 && !members.some((member) => !member.self && member.reachable);
+}
+
+const forkedLinksText =
+  "Both versions of this room have made a new link. So somebody who was left out of one may have the other.";
+
+function newLinkRemedy({ room }: State): readonly [label: string, act: () => void] {
+  return ["Make a new link…", () => void document.querySelector<RoomInvite>("tabraft-invite")?.open(room.link, true)];
 }
 
 const healRemedy = ["Heal the partition", () => void live.api?.partition([])] as const;
@@ -145,6 +153,10 @@ export class StatusBanner extends HTMLElement {
     // A stopped server does not learn of changes to the room's settings.
     say(this.#teaching, state.role === "stopped" ? "" : teachingText(state.teaching));
     if (state.problem === "" || !this.#hasLasted(state)) {
+      if (state.room.needsNewLink) {
+        this.#show("trouble", "", forkedLinksText, "", newLinkRemedy(state));
+        return;
+      }
       const busy =
         state.role === "joining" || state.role === "learner" || state.leader === "" || lostLeader(state) !== undefined;
       const isNew =
