@@ -13,6 +13,8 @@ import (
 // maxTabProgram is the size limit of tab.wasm in MB, compressed with the fast brotli setting of a quick build. The
 // limit exists to catch accidentally linked packages, so do not make the program slower to meet it. The test does not
 // use the gzip size, which depends on the Go version.
+//
+// Each type that slices.SortFunc sorts adds about 2 kB, so the program uses sort.SliceStable where speed is no concern.
 const maxTabProgram = 1.67
 
 func TestTabProgramIsSmall(t *testing.T) {

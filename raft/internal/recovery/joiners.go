@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math/rand/v2"
 	"slices"
+	"sort"
 
 	"tabraft/raft"
 )
@@ -54,8 +55,8 @@ func (h *History) NoteDismissals(dismissals ...Dismissal) bool {
 			continue
 		}
 		all := append(h.Dismissals, d)
-		slices.SortFunc(all, func(a, b Dismissal) int {
-			return cmp.Or(cmp.Compare(a.Commit, b.Commit), cmp.Compare(a.Joiner, b.Joiner))
+		sort.SliceStable(all, func(i, j int) bool {
+			return cmp.Or(cmp.Compare(all[i].Commit, all[j].Commit), cmp.Compare(all[i].Joiner, all[j].Joiner)) < 0
 		})
 		h.Dismissals = all[max(0, len(all)-maxDismissals):]
 	}

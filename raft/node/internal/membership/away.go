@@ -1,8 +1,8 @@
 package membership
 
 import (
-	"cmp"
 	"slices"
+	"sort"
 	"time"
 
 	"tabraft/raft"
@@ -52,7 +52,7 @@ func (p *Policy) silentMembers(c *Cluster) (away []raft.ID, due map[raft.ID]time
 	if answering <= len(conf.Voters)/2 {
 		return nil, nil
 	}
-	slices.SortStableFunc(silent, func(a, b raft.ProgressStatus) int { return cmp.Compare(a.LastHeard, b.LastHeard) })
+	sort.SliceStable(silent, func(i, j int) bool { return silent[i].LastHeard < silent[j].LastHeard })
 	if c.Devices != nil {
 		others := len(conf.Members()) - len(silent)
 		kept := min(keptAway, max(0, raft.MaxMembers-keptAway-others))
