@@ -26,6 +26,9 @@ func TestBench(t *testing.T) {
 		compareBuilds(t, measureWithoutRaft, measureBarePage, measureFirstPage).print()
 	})
 	t.Run("failover", func(t *testing.T) { compareBuilds(t, measureNewFailover, measureFailovers).print() })
+	t.Run("join", func(t *testing.T) {
+		compareBuilds(t, measureJoin(1, 1), measureJoin(1, 50), measureJoin(10, 1)).print()
+	})
 	t.Run("idle", benchIdle)
 	t.Run("growth", func(t *testing.T) { fmt.Printf("\n%s\n", inNode(t, nodeTests+"growth.js")) })
 	t.Run("lesson", func(t *testing.T) { compareBuilds(t, measureLesson).print() })

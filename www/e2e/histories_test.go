@@ -240,3 +240,32 @@ func TestFirstPageOffersBothVersions(t *testing.T) {
 	waitTrue(t, first, "both versions", spreadTimeout, `Promise.all([tabraft.entries(),
 		tabraft.read(tabraft.state().kept[0].id)]).then(([now, old]) => now.color === "blue" && old.color === "green")`)
 }
+
+func TestFirstPageOffersANewLinkAfterBothVersionsHaveMadeOne(t *testing.T) {
+	tier.Nightly(t)
+	t.Parallel()
+	c, browsers := newCluster[*tab](t), []*browser{startBrowser(t, browserOptions{}), startBrowser(t, browserOptions{})}
+	first := browsers[0].open(startServer(t).url)
+	c.waitCluster(1, first)
+	link := first.state().Room.Link
+	second := browsers[1].open(link)
+	c.waitCluster(2, first, second)
+	first.close()
+	second.close()
+	var newest string
+	for _, b := range browsers {
+		tb := b.open(link)
+		tb.button("Continue without them…").click()
+		tb.button("Force a new cluster").click()
+		c.waitLeader(identityTimeout, 1, tb)
+		tb.eval("tabraft.newLink().then(() => tabraft.fresh()).then(({ room }) => room.link)", &newest)
+		tb.close()
+	}
+	first, second = browsers[0].open(newest), browsers[1].open(newest)
+	c.waitLeader(identityTimeout, 2, first, second)
+	second.find("tabraft-banner [role=alert]").wantText("Both versions of this room have made a new link")
+	first.button("Make a new link…").click()
+	first.find("tabraft-invite details button").click()
+	waitTrue(t, second, "another link", spreadTimeout, fmt.Sprintf("tabraft.state().room.link !== %q", newest))
+	second.button("Make a new link…").wantCount(0)
+}
