@@ -110,7 +110,8 @@
 //     tests on a busy computer tolerate late ones (grace.go).
 //   - Membership changes use joint consensus (section 6), one change at a time, and only after the
 //     leader has committed an entry of its term. The leader leaves the joint configuration by
-//     itself. Learners receive the log but do not count in majorities.
+//     itself. Learners receive the log but do not count in majorities. A learner campaigns only
+//     if its newer log blocks an election, and hands over after its first commit.
 //   - PeerDown shortens the wait for an election after the connection to the leader has closed. A
 //     leader that steps down because it was removed asks the best follower to campaign at once.
 //   - Snapshots travel in chunks, a few ahead of the replies. After a lost chunk, the follower says

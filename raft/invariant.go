@@ -47,7 +47,7 @@ func (c *Core) CheckInvariants() {
 	if !c.saves.hardIsDurable(c.hardState()) {
 		c.violated("a leader whose term is not durable")
 	}
-	if c.configurationIndex() <= c.commitIndex && !c.Configuration().IsVoter(c.cfg.ID) {
+	if max(c.configurationIndex(), c.termStart) <= c.commitIndex && !c.Configuration().IsVoter(c.cfg.ID) {
 		c.violated("it leads, and %s is committed", c.Configuration())
 	}
 	for _, p := range c.peers {

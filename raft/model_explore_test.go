@@ -2,6 +2,7 @@ package raft
 
 import (
 	"math/rand/v2"
+	"slices"
 	"time"
 )
 
@@ -12,7 +13,7 @@ import (
 type model struct {
 	name    string
 	cfg     Config
-	voters  int      // servers 1..voters are the initial members; the others start with empty disks
+	voters  int      // servers 1..voters are the initial voters; servers that are no members start with empty disks
 	elected bool     // server 1 starts as the leader of term 2, with all entries committed everywhere
 	maxTerm uint64   // states with a later term are not explored
 	limits  limits   // how often each input may happen
@@ -20,6 +21,10 @@ type model struct {
 	// If sync is set, saves take no time. If lazy is set, calling Ready is a separate input, because a driver may call
 	// Ready late. If stale is set, requests from a term before the receiver's are delivered instead of dropped.
 	sync, lazy, stale bool
+	// If learners is set, every server that is no voter is a learner, also at the start.
+	learners bool
+	// tails has an uncommitted entry for each initial log.
+	tails map[ID]Entry
 	// distinct turns off symmetry reduction. Models with a leadership handover need this, because the leader breaks
 	// ties between followers by ID.
 	distinct bool
@@ -118,12 +123,16 @@ func newExplorer(m *model) *explorer {
 // initialize creates the initial state.
 func (x *explorer) initialize() {
 	conf := Configuration{Voters: idsOf(1<<(x.voters+1) - 2)}
+	conf.Learners = x.learnersBeside(conf.Voters)
 	disk := initialDisk(conf)
 	h := modelHistory{}
 	for id := ID(1); id <= modelServers; id++ {
 		s := &modelServer{core: &Core{cfg: Config{ID: id}}}
-		if conf.IsVoter(id) {
+		if conf.IsMember(id) {
 			s.disk = disk
+		}
+		if e, ok := x.tails[id]; ok {
+			s.disk = disk.replay(&Save{HardState: HardState{Term: e.Term, Vote: 1, Commit: 1}, Entries: []Entry{e}})
 		}
 		o := outcome{}
 		x.start(s)
@@ -143,6 +152,14 @@ func (x *explorer) initialize() {
 	x.seen.add(total.least(len(x.renamings)))
 	x.parents, x.via = append(x.parents, 0), append(x.via, 0)
 	x.coming = x.initial.pack(x.coming)
+}
+
+// learnersBeside returns the learners of a configuration with the given voters.
+func (m *model) learnersBeside(voters []ID) []ID {
+	if !m.learners {
+		return nil
+	}
+	return slices.DeleteFunc(idsOf(allServers), func(id ID) bool { return slices.Contains(voters, id) })
 }
 
 // elect makes server 1 the leader. Its first entry commits, and all servers learn of the commit.

@@ -13,11 +13,11 @@ import (
 
 // fault is a bug that is injected into all servers of the model.
 type fault struct {
-	deliver     func(*Core, *Message)   // changes a message as it arrives
-	after       func(*Core)             // changes the core after each input
-	restart     func(*Stored)           // changes what a restarted server reads
-	reconfigure func(*Core, []ID) error // if set, is called instead of Core.Reconfigure
-	early       bool                    // saves are reported before they are on disk
+	deliver     func(*Core, *Message)                      // changes a message as it arrives
+	after       func(*Core)                                // changes the core after each input
+	restart     func(*Stored)                              // changes what a restarted server reads
+	reconfigure func(c *Core, voters, learners []ID) error // if set, is called instead of Core.Reconfigure
+	early       bool                                       // saves are reported before they are on disk
 	// tolerant skips the checks of a single server's disk and messages, so that the cluster-wide checks have to find
 	// the bug.
 	tolerant bool
@@ -36,8 +36,8 @@ func (f fault) withDefaults() *fault {
 		f.restart = func(*Stored) {}
 	}
 	if f.reconfigure == nil {
-		f.reconfigure = func(c *Core, voters []ID) error {
-			_, err := c.Reconfigure(voters, nil)
+		f.reconfigure = func(c *Core, voters, learners []ID) error {
+			_, err := c.Reconfigure(voters, learners)
 			return err
 		}
 	}
@@ -108,7 +108,7 @@ var modelFaults = []struct {
 
 	{"members change without a joint configuration", faulty(oneElection, func(m *model) {
 		m.targets, m.limits = []uint32{0b0010}, limits{inTimeout: 1, inReconfigure: 1}
-	}, fault{reconfigure: func(c *Core, voters []ID) error {
+	}, fault{reconfigure: func(c *Core, voters, _ []ID) error {
 		if c.role == Leader {
 			c.appendConfiguration(Configuration{Voters: voters})
 			c.advanceCommit()

@@ -162,6 +162,7 @@ func (x *explorer) note(old, s *modelServer, in input, o *outcome) {
 	meet("sole voters in catch-up", c.soleVoter() && c.recovery.phase == CatchingUp)
 	led := was.role == Leader
 	meet("elections", !led && c.role == Leader)
+	meet("learners elected", !led && c.role == Leader && was.blocksVote && !c.Configuration().IsVoter(c.cfg.ID))
 	meet("depositions", led && c.role != Leader)
 	meet("commits", led && c.commitIndex > was.commitIndex)
 	last := was.log.lastIndex()
@@ -211,7 +212,8 @@ func (x *explorer) feed(s *modelServer, in input) error {
 		_, _, err := c.Propose(0, []byte{byte('a' + in.arg())})
 		return err
 	case inReconfigure:
-		return x.fault.reconfigure(c, idsOf(in.arg()))
+		voters := idsOf(in.arg())
+		return x.fault.reconfigure(c, voters, x.learnersBeside(voters))
 	case inCompact:
 		return c.Compact(c.lastApplied, s.machine)
 	case inTransfer:

@@ -20,7 +20,7 @@ import (
 var modelFields = map[reflect.Type]string{
 	reflect.TypeFor[Core](): "cfg broadcastTime now currentTerm votedFor log commitIndex lastApplied role leader " +
 		"leaderContact electionDeadline " +
-		"electionTimeout justWoke votes disconnected candidacy voteSeq peers heartbeatDeadline heartbeatAt termStart uncommittedBytes settledAt reads " +
+		"electionTimeout justWoke blocksVote votes disconnected candidacy voteSeq peers heartbeatDeadline heartbeatAt termStart uncommittedBytes settledAt reads " +
 		"transfer recovery configurations memberSince snapshot incoming evicted withheld saves out spare answered lastTicket " +
 		"quiet grace", // without effect in the models, where any timeout may expire at any time
 	reflect.TypeFor[raftLog]():     "base baseTerm pieces",

@@ -27,7 +27,7 @@ import (
 // The model bounds the terms and the number of commands, crashes and, in some models, timeouts and heartbeats. A
 // request is dropped if its receiver is in a later term, except in the models that set the field stale. States that
 // differ only in server IDs are explored once. The model does not cover leases (which depend on clocks), suspensions,
-// learners, more than three servers, or a duplicated ReadIndex.
+// more than three servers, or a duplicated ReadIndex.
 //
 // model_fault_test.go shows that the model finds injected bugs.
 //
@@ -64,6 +64,14 @@ const (
 	allServers      = 0b1110
 )
 
+// blockedByALearner has the logs after the sole voter has sent a promotion to server 2, has lost it in a crash, and has
+// sent the first entry of its next term to server 3. Server 2 now needs the vote of server 3, which must refuse.
+var blockedByALearner = map[ID]Entry{
+	1: noop(2, 2),
+	2: configuration(2, 1, Configuration{Voters: []ID{1, 2, 3}, Outgoing: []ID{1}}),
+	3: noop(2, 2),
+}
+
 // smallModels are explored in every test run.
 var smallModels = []*model{
 	{name: "election", cfg: plainRaft, voters: 3, maxTerm: 3,
@@ -96,6 +104,10 @@ var smallModels = []*model{
 	{name: "one for another", cfg: plainRaft, voters: 2, maxTerm: 3, elected: true, targets: []uint32{serversOneThree, serversTwoThree}, sync: true, distinct: true,
 		limits: limits{inTimeout: unlimited, inReconfigure: 1, inCrash: 1},
 		covers: "elections,joint,C_new,depositions"},
+	{name: "a learner is promoted", cfg: plainRaft, voters: 2, learners: true, maxTerm: 3, elected: true, targets: []uint32{allServers}, sync: true,
+		limits: limits{inTimeout: unlimited, inReconfigure: 1, inCrash: 1}, covers: "elections,joint,C_new"},
+	{name: "a learner campaigns", cfg: plainRaft, voters: 1, learners: true, tails: blockedByALearner, maxTerm: 4, sync: true, distinct: true,
+		limits: limits{inTimeout: 3, inCrash: 1}, covers: "learners elected,joint undone,commits"},
 	{name: "snapshot", cfg: compacts, voters: 3, maxTerm: 3, elected: true, sync: true,
 		limits: limits{inTimeout: 1, inPropose: 1, inCompact: 1}, covers: "compactions,installed,elections"},
 	{name: "snapshot, saves under way", cfg: compacts, voters: 3, maxTerm: 3, elected: true,

@@ -66,6 +66,10 @@ var wideModels = []*model{
 	{name: "one for another", cfg: plainRaft, voters: 2, maxTerm: 3, elected: true, distinct: true, targets: []uint32{serversOneThree, serversTwoThree},
 		limits: limits{inTimeout: unlimited, inReconfigure: 1, inCrash: 1},
 		covers: "elections,joint,C_new,takeovers,crashes"},
+	{name: "a learner campaigns", cfg: plainRaft, voters: 1, learners: true, tails: blockedByALearner, maxTerm: 5, distinct: true,
+		limits: limits{inTimeout: 4, inCrash: 1}, covers: "learners elected,joint undone,commits,crashes"},
+	{name: "a learner campaigns, with pre-vote", cfg: preVote, voters: 1, learners: true, tails: blockedByALearner, maxTerm: 5, sync: true, distinct: true,
+		limits: limits{inTimeout: 4, inCrash: 1}, covers: "learners elected,pre-votes,joint undone,commits"},
 
 	// Snapshots, transfers, reads.
 	{name: "snapshot and crash", cfg: compacts, voters: 3, maxTerm: 3, elected: true, sync: true,

@@ -262,6 +262,7 @@ func (c *Core) handleAppend(m Message) {
 
 // hearLeader records a message from the leader of this term.
 func (c *Core) hearLeader(m Message) {
+	c.blocksVote = false
 	c.role, c.leader, c.votes = Follower, m.From, nil
 	c.leaderContact, c.justWoke = c.now, false
 	c.awaitHeartbeat()

@@ -12,7 +12,7 @@
 //   - Clients with sessions write, and read with and without the log.
 //
 // The invariants in rules.go are checked after every event. A run ends with a fault-free phase (liveness.go), in which
-// the cluster must make progress again.
+// the cluster must make progress again, in half of the runs at first with a minority down (minority.go).
 //
 // The same events (event.go) produce the same run, byte for byte, on any machine. So a failing run can be recorded, and
 // Shrink removes events for as long as the invariant is still violated. The remaining events are written to a trace

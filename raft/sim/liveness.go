@@ -29,11 +29,10 @@ func (w *world) runFaultFreePhase() {
 		w.trace.line("the fault-free phase begins")
 	}
 	w.coverage.cut = false
-	for _, s := range w.servers {
-		if s.clock.rate == 0 {
-			w.do(Event{Kind: Clock, A: uint8(s.id), N: 1000})
-		}
-		w.do(Event{Kind: Start, A: uint8(s.id)})
+	w.startAll()
+	if w.set.MinorityDown {
+		w.checkElectionWithMinorityDown()
+		w.startAll()
 	}
 	final := make([]int, len(w.clients)) // by client: the total number of operations that it must start
 	for i, c := range w.clients {
@@ -48,6 +47,16 @@ func (w *world) runFaultFreePhase() {
 	w.runScenarios()
 	w.checkingWholeRun = true
 	w.checkHistories()
+}
+
+// startAll starts the servers that are down, and the clocks that stand still.
+func (w *world) startAll() {
+	for _, s := range w.servers {
+		if s.clock.rate == 0 {
+			w.do(Event{Kind: Clock, A: uint8(s.id), N: 1000})
+		}
+		w.do(Event{Kind: Start, A: uint8(s.id)})
+	}
 }
 
 // runFaultFreeUntil runs rounds of the fault-free phase until reached returns true. It reports a violation if that

@@ -78,6 +78,10 @@ type Settings struct {
 	CompactEntries   int           // a snapshot after this many applied entries; 0 means never
 	SnapshotBytes    int           // the largest size of a snapshot
 
+	// If MinorityDown is set, the cluster must elect a leader without some servers when the faults end: see
+	// minority.go.
+	MinorityDown bool `json:",omitempty"`
+
 	// The core's own settings (raft.Config).
 	ElectionTimeout, HeartbeatInterval, IdleInterval      time.Duration
 	MaxAppendBytes, MaxInflightMessages, MaxInflightBytes int
@@ -157,6 +161,7 @@ func Draw(seed uint64, steps int) Settings {
 		s.Listed = pick(0, 1) == 1
 		s.AssumeRollback = s.Listed && pick(0, 1) == 1
 	}
+	s.MinorityDown = pick(0, 1) == 1
 	return s
 }
 

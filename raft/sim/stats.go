@@ -21,6 +21,7 @@ const (
 	Partitions
 	Leaders
 	Reelected
+	MinoritiesDown
 	PreVoteRefusals
 	Conflicts
 	Refusals
@@ -84,6 +85,7 @@ var statNames = [statCount]string{
 	Partitions:                "partitions",
 	Leaders:                   "leaders elected",
 	Reelected:                 "leaders that follow themselves",
+	MinoritiesDown:            "runs that ended with a minority down",
 	PreVoteRefusals:           "pre-votes refused",
 	Conflicts:                 "conflicts repaired",
 	Refusals:                  "AppendEntries refused",

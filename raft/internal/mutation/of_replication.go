@@ -4,6 +4,8 @@ var replicationMutants = []mutant{
 	{name: "more in flight than allowed", rule: "doc.go: limits",
 		old: "p.next <= c.log.lastIndex() && c.maySend(p)",
 		new: "p.next <= c.log.lastIndex() && (!p.probing || c.maySend(p))"},
+	{name: "a learner campaigns although a leader was elected", rule: "election.go: a blocking learner",
+		old: "\tc.blocksVote = false\n", new: ""},
 	{name: "probes without waiting", rule: "progress.go: one probe at a time",
 		old: "\t\treturn !p.waiting\n", new: "\t\treturn p.next > 0 && !p.waiting || len(c.out) < 9\n"},
 	{name: "a new commit index waits for the regular heartbeat", rule: "doc.go: commits are told soon",
