@@ -117,9 +117,9 @@
 //   - Snapshots travel in chunks, a few ahead of the replies. After a lost chunk, the follower says
 //     where to continue. A chunk without data replaces the heartbeat. Snapshot, term, vote and the
 //     rest of the log are stored in one save. snapshot.go says how long entries are kept.
-//   - ReadIndex serves any number of reads, from any server, with one round of heartbeats. It
-//     serves no read before the leader has committed an entry of its term. Config.LeaseReads saves
-//     the round; read.go says what it requires of clocks.
+//   - ReadIndex serves any number of reads, from any server, with one round of heartbeats. On a slow
+//     network the rounds overlap. It serves no read before the leader has committed an entry of its
+//     term. Config.LeaseReads saves the round; read.go says what it requires of clocks.
 //   - Transfer hands leadership to a voter. It first brings the voter's log up to date, and gives
 //     up after an election timeout.
 //

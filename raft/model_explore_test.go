@@ -348,6 +348,7 @@ func (x *explorer) ofServer(s *modelServer, used *[inputKinds]uint8, may func(in
 	one(inGiveUp, leads && s.core.transfer.target != None, 0)
 	one(inHandOver, leads, 0)
 	one(inRead, s.core.leader != None, int(used[inRead])+1)
+	one(inOverlap, s.core.overlapDeadline() != never, 0)
 	for _, bits := range x.targets {
 		one(inReconfigure, leads, int(bits))
 	}

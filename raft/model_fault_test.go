@@ -121,6 +121,16 @@ var modelFaults = []struct {
 			deliver: onReply(AppendEntriesReply, func(c *Core, m *Message) { m.Round = c.reads.round }),
 		}), "when that was asked for"},
 
+	{"an answer to one of two open rounds counts for both", faulty(oneElection, func(m *model) {
+		m.limits = limits{inTimeout: 1, inRead: 2, inOverlap: unlimited}
+	}, fault{
+		deliver: onReply(AppendEntriesReply, func(c *Core, m *Message) {
+			if len(c.reads.asked) > 1 && m.Round == c.reads.asked[0].round {
+				m.Round = c.reads.round
+			}
+		}),
+	}), "when that was asked for"},
+
 	{"a snapshot does not bring its last term", faulty(oneElection, func(m *model) {
 		m.cfg.RetainedBytes, m.limits = -1, limits{inTimeout: 1, inPropose: 1, inCompact: 1, inHeartbeat: 1}
 	}, fault{

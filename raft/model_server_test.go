@@ -55,6 +55,7 @@ const (
 	inGiveUp                       // the leadership transfer times out
 	inHandOver                     // the driver calls HandOver
 	inRead                         // the driver calls ReadIndex, which returns the ticket arg+1
+	inOverlap                      // a round of reads has been open for so long that the next one may begin
 	inPeerDown                     // the connection to server arg closes
 	inLose                         // the disk keeps only arg entries and no vote, and the server restarts
 	inSurvey                       // a recovering server receives report number arg
@@ -65,7 +66,7 @@ const (
 var inputNames = [inputKinds]string{inTimeout: "timeouts", inHeartbeat: "heartbeats", inLapse: "lapses", inCrash: "crashes",
 	inPropose: "commands", inReconfigure: "changes of members", inCompact: "compactions", inTransfer: "transfers",
 	inGiveUp: "transfers given up", inHandOver: "hand-overs", inRead: "reads", inPeerDown: "closed connections",
-	inLose: "losses", inHelp: "reports to leaders"}
+	inOverlap: "overlapping rounds", inLose: "losses", inHelp: "reports to leaders"}
 
 func newInput(kind inputKind, server int, arg uint32) input {
 	if arg >= 1<<24 {
@@ -173,6 +174,7 @@ func (x *explorer) note(old, s *modelServer, in input, o *outcome) {
 	meet("compactions", in.kind() == inCompact)
 	meet("installed", in.kind() == inDeliver && c.SnapshotIndex() > was.SnapshotIndex())
 	meet("reads", len(o.reads) > 0)
+	meet("reads of an earlier round", len(o.reads) > 0 && len(c.reads.asked) > 0 && len(was.reads.waiting) == 0)
 	for _, number := range o.out {
 		m := &x.messages[number].Message
 		meet("refusals", m.Type == AppendEntriesReply && m.Reject)
@@ -229,6 +231,9 @@ func (x *explorer) feed(s *modelServer, in input) error {
 		c.lastTicket = uint64(in.arg())
 		_, err := c.ReadIndex(0)
 		return err
+	case inOverlap:
+		c.reads.began = -minRoundSpacing
+		c.Tick(0)
 	case inPeerDown:
 		c.PeerDown(0, ID(in.arg()))
 	case inLose:

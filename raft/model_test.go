@@ -117,6 +117,8 @@ var smallModels = []*model{
 		covers: "takeovers,elections,commits"},
 	{name: "read", cfg: plainRaft, voters: 3, maxTerm: 3, elected: true, sync: true,
 		limits: limits{inTimeout: 1, inRead: 1}, covers: "reads,elections,commits"},
+	{name: "overlapping reads", cfg: plainRaft, voters: 2, maxTerm: 3, elected: true, sync: true,
+		limits: limits{inTimeout: 1, inPropose: 1, inRead: 2, inOverlap: unlimited}, covers: "reads of an earlier round,elections,commits"},
 }
 
 // modelsWhereSlow are the only models explored under GOOS=js and -race, where tests run slowly.

@@ -98,6 +98,8 @@ func (x *explorer) showInput(in input) string {
 		return "it takes a snapshot"
 	case inTransfer:
 		return fmt.Sprintf("it is asked to make way for %d", arg)
+	case inOverlap:
+		return "its round of reads takes long"
 	case inGiveUp:
 		return "the transfer takes too long"
 	case inHandOver:

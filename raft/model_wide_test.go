@@ -91,5 +91,5 @@ var wideModels = []*model{
 	{name: "read and crash", cfg: plainRaft, voters: 3, maxTerm: 3, elected: true,
 		limits: limits{inTimeout: 1, inRead: 1, inCrash: 1}, covers: "reads,elections,commits,crashes"},
 	{name: "two reads", cfg: plainRaft, voters: 3, maxTerm: 3, elected: true, sync: true,
-		limits: limits{inTimeout: 1, inRead: 2}, covers: "reads,elections,commits"},
+		limits: limits{inTimeout: 1, inRead: 2, inOverlap: unlimited}, covers: "reads,reads of an earlier round,elections,commits"},
 }

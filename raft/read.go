@@ -8,26 +8,36 @@ import "time"
 // leads once a quorum has answered a round of heartbeats. One round serves all reads that were waiting when the round
 // began, both the leader's own and the followers'.
 //
+// A read must not use a round that began before it, because another server may have been elected since. It need not
+// wait for that round's end either: rounds overlap on a slow network, so that a read takes one round trip. An answer to
+// a round also counts for all earlier ones, because it was sent after each of them began.
+//
 // With Config.LeaseReads, the leader often needs no round. Servers that heard from a leader ignore candidates for an
 // ElectionTimeout. So if a quorum followed the leader at some time, no other server leads for that long. Only lease
 // reads depend on clocks; the rest of Raft's safety does not. The rates of the clocks must differ by less than 10%,
 // and the clocks must keep running while a machine sleeps.
 
 // maxReads is how many requests may wait for a round before this server's own calls of ReadIndex fail. It also limits
-// the answers that wait for Ready. maxReadsOf limits the waiting requests of each other server, and further ones are
-// dropped. A correct server has only a few in flight.
+// the answers that wait for Ready, and no round begins while that many wait for open rounds. maxReadsOf limits the
+// waiting requests of each other server, and further ones are dropped. A correct server sends only a few per round.
 const (
 	maxReads   = 4096
 	maxReadsOf = 64
 )
 
-// reads is a leader's state for ReadIndex: the current round of heartbeats, the waiting requests and the lease.
+// A round may begin when the last one has been open for minRoundSpacing, or for the broadcast time divided by
+// roundsPerTrip if that is more. On a fast network a round ends sooner, so all reads of that time share the next one.
+const (
+	minRoundSpacing = 4 * time.Millisecond
+	roundsPerTrip   = 16
+)
+
+// reads is a leader's state for ReadIndex: the latest round of heartbeats, the waiting requests and the lease.
 type reads struct {
 	round   uint64 // number of the latest round; restarts at 1 for each new leader
 	open    bool   // no quorum has answered the round yet
 	began   time.Duration
-	index   uint64        // commitIndex when the round began
-	asked   []readRequest // reads that this round answers
+	asked   []readRequest // reads that wait for an open round, oldest first
 	waiting []readRequest // reads for the next round
 	// leaseUntil is the earliest time at which another server may lead.
 	leaseUntil time.Duration
@@ -40,6 +50,8 @@ type reads struct {
 type readRequest struct {
 	from   ID
 	ticket uint64
+	// In reads.asked, round is the round that answers the request, and index was commitIndex when that round began.
+	round, index uint64
 }
 
 // ReadIndex asks which index the state machine must have applied to serve reads that clients
@@ -60,7 +72,7 @@ func (c *Core) ReadIndex(now time.Duration) (ticket uint64, err error) {
 	}
 	c.lastTicket++
 	if c.role == Leader {
-		c.reads.waiting = append(c.reads.waiting, readRequest{c.cfg.ID, c.lastTicket})
+		c.reads.waiting = append(c.reads.waiting, readRequest{from: c.cfg.ID, ticket: c.lastTicket})
 	} else {
 		c.send(Message{Type: ReadIndex, To: c.leader, Term: c.currentTerm, Hint: c.lastTicket})
 	}
@@ -69,7 +81,7 @@ func (c *Core) ReadIndex(now time.Duration) (ticket uint64, err error) {
 
 func (c *Core) handleReadIndex(m Message) {
 	if c.role == Leader && c.peer(m.From) != nil && c.reads.waitingOf(m.From) < maxReadsOf {
-		c.reads.waiting = append(c.reads.waiting, readRequest{m.From, m.Hint})
+		c.reads.waiting = append(c.reads.waiting, readRequest{from: m.From, ticket: m.Hint})
 	}
 }
 
@@ -88,17 +100,31 @@ func (c *Core) handleReadIndexReply(m Message) {
 	}
 }
 
-// serveReads starts a round for the waiting reads, unless a round is open. A leader that has
-// committed no entry of its term does not know yet what is committed.
+// hasServableReads reports whether reads wait for a round that could answer them. A leader that has committed no entry
+// of its term does not know yet what is committed.
+func (c *Core) hasServableReads() bool {
+	return len(c.reads.waiting) > 0 && c.commitIndex >= c.termStart
+}
+
+// overlapDeadline returns when the waiting reads get a round although the last one is still open, or never. Rounds do
+// not overlap with leases, because only the end of the latest round renews the lease.
+func (c *Core) overlapDeadline() time.Duration {
+	r := &c.reads
+	if !r.open || !c.hasServableReads() || c.cfg.LeaseReads || len(r.asked) >= maxReads {
+		return never
+	}
+	return r.began + max(minRoundSpacing, c.broadcastTime/roundsPerTrip)
+}
+
+// serveReads starts a round for the waiting reads, unless the last round is open and recent.
 func (c *Core) serveReads() {
 	r := &c.reads
-	if len(r.waiting) == 0 || r.open || c.commitIndex < c.termStart {
+	if !c.hasServableReads() || r.open && c.now < c.overlapDeadline() {
 		return
 	}
 	if c.cfg.LeaseReads && !r.handedOver && c.now < r.leaseUntil {
-		r.index = c.commitIndex
-		r.asked, r.waiting = r.waiting, r.asked[:0]
-		c.answerReads()
+		r.ask(c.commitIndex)
+		c.answerReads(r.round)
 		return
 	}
 	c.beginRound()
@@ -113,40 +139,59 @@ func (c *Core) serveReads() {
 func (c *Core) beginRound() {
 	r := &c.reads
 	r.round++
-	r.open, r.began, r.index = true, c.now, c.commitIndex
+	r.open, r.began = true, c.now
 	if c.commitIndex >= c.termStart {
-		r.asked, r.waiting = r.waiting, r.asked[:0]
+		r.ask(c.commitIndex)
 	}
 }
 
-// countRound ends the round if a quorum has answered it.
+// ask assigns the waiting reads to the latest round.
+func (r *reads) ask(commitIndex uint64) {
+	for _, q := range r.waiting {
+		q.round, q.index = r.round, commitIndex
+		r.asked = append(r.asked, q)
+	}
+	r.waiting = r.waiting[:0]
+}
+
+// countRound ends the rounds that a quorum has answered.
 func (c *Core) countRound() {
 	r := &c.reads
-	if !r.open || !c.Configuration().HasQuorum(func(id ID) bool {
-		if id == c.cfg.ID {
-			return true
-		}
-		p := c.peer(id)
-		return p != nil && p.round == r.round
-	}) {
+	if !r.open {
 		return
 	}
-	r.open = false
-	// The lease is 10% shorter than the timeout, to allow for clock drift.
-	r.leaseUntil = r.began + c.cfg.ElectionTimeout*9/10
-	c.answerReads()
+	answered := c.Configuration().quorumIndex(func(id ID) uint64 {
+		if id == c.cfg.ID {
+			return r.round
+		}
+		if p := c.peer(id); p != nil {
+			return p.round
+		}
+		return 0
+	})
+	if answered == r.round {
+		r.open = false
+		// The lease is 10% shorter than the timeout, to allow for clock drift.
+		r.leaseUntil = r.began + c.cfg.ElectionTimeout*9/10
+	}
+	c.answerReads(answered)
 }
 
-func (c *Core) answerReads() {
-	r := &c.reads
+// answerReads answers the reads of all rounds up to the given one.
+func (c *Core) answerReads(round uint64) {
+	r, count := &c.reads, 0
 	for _, q := range r.asked {
+		if q.round > round {
+			break
+		}
+		count++
 		if q.from == c.cfg.ID {
-			c.answered = append(c.answered, Read{q.ticket, r.index})
+			c.answered = append(c.answered, Read{q.ticket, q.index})
 		} else {
-			c.send(Message{Type: ReadIndexReply, To: q.from, Term: c.currentTerm, LogIndex: r.index, Hint: q.ticket})
+			c.send(Message{Type: ReadIndexReply, To: q.from, Term: c.currentTerm, LogIndex: q.index, Hint: q.ticket})
 		}
 	}
-	r.asked = r.asked[:0]
+	r.asked = append(r.asked[:0], r.asked[count:]...)
 }
 
 // heard records a follower's reply, and the round that it answers.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -156,4 +157,50 @@ func TestThreeServersBecomeVotersAtAnyLatency(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Many clients read with random pauses, so a round of heartbeats is always under way. A follower's read also travels to
+// the leader and back.
+func TestConcurrentReadsTakeOneRoundTripOnTheLeader(t *testing.T) {
+	for _, roundTrip := range []time.Duration{40 * time.Millisecond, 400 * time.Millisecond} {
+		withCluster(t, func(t *testing.T, c *cluster) {
+			c.net.delay = roundTrip / 2
+			c.formWithin(3, time.Minute)
+			time.Sleep(5 * time.Second)
+			leader := c.awaitLeader()
+			for s, trips := range map[*server]time.Duration{leader: 1, c.others(leader)[0]: 2} {
+				for _, clients := range []int{3, 64} {
+					times := timeReads(t, s, clients, 2*roundTrip)
+					median, slowest := times[len(times)/2], times[len(times)-1]
+					if median > trips*roundTrip*11/10 || slowest > trips*roundTrip*12/10 {
+						t.Errorf("%d clients, %d round trips of %v: the median read takes %v, the slowest %v",
+							clients, trips, roundTrip, median, slowest)
+					}
+				}
+			}
+		})
+	}
+}
+
+// timeReads returns the sorted durations of the reads of some clients, which pause for up to maxPause before each.
+func timeReads(t *testing.T, s *server, clients int, maxPause time.Duration) []time.Duration {
+	const readsPerClient = 10
+	times := make([]time.Duration, clients*readsPerClient)
+	var all sync.WaitGroup
+	for client := range clients {
+		all.Go(func() {
+			random := rand.New(rand.NewPCG(uint64(client), 1))
+			for i := range readsPerClient {
+				time.Sleep(time.Duration(random.Int64N(int64(maxPause))))
+				began := time.Now()
+				if _, err := s.Read(t.Context()); err != nil {
+					t.Error(err)
+				}
+				times[client*readsPerClient+i] = time.Since(began)
+			}
+		})
+	}
+	all.Wait()
+	slices.Sort(times)
+	return times
 }

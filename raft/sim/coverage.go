@@ -13,8 +13,12 @@ type coverage struct {
 	joint          map[uint64]*server // by the index of a joint configuration: the leader that appended it
 	timeoutNowTerm map[raft.ID]uint64 // by server: the last term in which it got a TimeoutNow
 	lastElected    *server            // the last server that was elected
+	round          readRound          // the latest round of reads
+	roundAnswered  bool               // a reply to that round has arrived
 	cut            bool               // at least one link is cut
 }
+
+type readRound struct{ term, number uint64 }
 
 func newCoverage() coverage {
 	return coverage{joint: map[uint64]*server{}, timeoutNowTerm: map[raft.ID]uint64{}}
@@ -23,6 +27,8 @@ func newCoverage() coverage {
 func (w *world) countSent(m *raft.Message) {
 	w.stats[Sent]++
 	switch m.Type {
+	case raft.AppendEntries:
+		w.countRound(m)
 	case raft.InstallSnapshot:
 		w.stats[ChunksSent]++
 	case raft.TimeoutNow:
@@ -30,8 +36,24 @@ func (w *world) countSent(m *raft.Message) {
 	}
 }
 
+// countRound counts a round of reads that a leader begins before any reply to its last one has arrived.
+func (w *world) countRound(m *raft.Message) {
+	c := &w.coverage
+	if m.Term < c.round.term || m.Term == c.round.term && m.Round <= c.round.number {
+		return
+	}
+	if m.Term == c.round.term && c.round.number > 0 && !c.roundAnswered && len(w.servers[m.From-1].conf.Voters) > 1 {
+		w.stats[RoundsOverlapped]++
+	}
+	c.round, c.roundAnswered = readRound{m.Term, m.Round}, false
+}
+
 // countMessage counts a message as it arrives.
 func (w *world) countMessage(m *raft.Message) {
+	isReply := m.Type == raft.AppendEntriesReply || m.Type == raft.InstallSnapshotReply
+	if c := &w.coverage; isReply && m.Term == c.round.term && m.Round == c.round.number {
+		c.roundAnswered = true
+	}
 	if !m.Reject {
 		return
 	}

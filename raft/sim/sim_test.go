@@ -253,14 +253,17 @@ func TestTraces(t *testing.T) {
 // In this run, a voter that cannot win has the faster clock, and keeps beginning the next term first.
 func TestProgressWithoutPreVoteNeedsEqualClocks(t *testing.T) {
 	tier.Once(t)
-	set := Draw(7185640737, 20000)
+	trace, err := os.ReadFile("testdata/unequal-clocks.trace")
+	must.Succeed(t, err)
+	set, events, err := ReadTrace(bytes.NewReader(trace))
+	must.Succeed(t, err)
 	var transcript strings.Builder
-	r, err := Run(set, &transcript)
+	r, err := Replay(set, events, &transcript)
 	must.Succeed(t, err)
 	if r.Broken != nil {
 		t.Error(r.Broken)
 	}
 	if !strings.Contains(transcript.String(), "the clocks become equal") {
-		t.Error("the run no longer stalls with unequal clocks, so this test needs another seed")
+		t.Error("the run no longer stalls with unequal clocks, so this test needs another trace")
 	}
 }

@@ -63,6 +63,7 @@ const (
 	ReadsByLeader
 	ReadsByFollower
 	ReadsBatched
+	RoundsOverlapped
 	ReadsByLease
 	ReadsRetried
 	Commands
@@ -127,6 +128,7 @@ var statNames = [statCount]string{
 	ReadsByLeader:             "reads served by a leader",
 	ReadsByFollower:           "reads served by a follower",
 	ReadsBatched:              "reads that shared a request",
+	RoundsOverlapped:          "rounds of reads begun before the last was answered",
 	ReadsByLease:              "reads served under leases",
 	ReadsRetried:              "reads asked again",
 	Commands:                  "commands answered",

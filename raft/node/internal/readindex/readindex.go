@@ -5,9 +5,9 @@
 //
 //	Add -> fresh -> Submit -> unanswered -> Grant -> granted -> Serve
 //
-// All fresh reads share one ReadIndex request, called a ticket. At most MaxTickets are in flight, and later reads wait
-// for the next ticket. An answer also serves all earlier tickets, because their reads began earlier. So the Tracker can
-// retry without abandoning a ticket: the first answer counts, however late it is.
+// All fresh reads share one ReadIndex request, called a ticket. Once MaxTickets are in flight, later reads
+// wait until one is answered, or for ticketSpacing. An answer also serves all earlier tickets, because their reads
+// began earlier. So the Tracker can retry without abandoning a ticket: the first answer counts, however late it is.
 //
 // The tests check these invariants:
 //
@@ -23,8 +23,12 @@ import (
 	"tabraft/raft"
 )
 
-// MaxTickets is how many tickets with reads may be in flight.
-const MaxTickets = 4
+// MaxTickets is how many tickets may be requested in quick succession. While that many are in flight, further ones are
+// ticketSpacing apart. So a fast network has few requests, and on a slow one no read waits for an earlier answer.
+const (
+	MaxTickets    = 4
+	ticketSpacing = 4 * time.Millisecond
+)
 
 // recheckInterval is the time between two checks of the reads' deadlines.
 const recheckInterval = 100 * time.Millisecond
@@ -45,6 +49,7 @@ type Tracker[R any] struct {
 	leader  raft.ID
 	term    uint64
 	asked   time.Duration
+	spacing bool          // the fresh reads wait for ticketSpacing
 	recheck time.Duration // when Expire next checks the deadlines
 }
 
@@ -74,6 +79,9 @@ func (t *Tracker[R]) Deadline() time.Duration {
 	if t.count == 0 {
 		return math.MaxInt64
 	}
+	if t.spacing {
+		return min(t.recheck, t.asked+ticketSpacing)
+	}
 	return t.recheck
 }
 
@@ -82,7 +90,8 @@ func (t *Tracker[R]) Deadline() time.Duration {
 func (t *Tracker[R]) Submit(now time.Duration, core Core, retryAfter time.Duration) {
 	v := core.View()
 	again := len(t.unanswered) > 0 && (v.Leader != t.leader || v.Term != t.term || now-t.asked >= retryAfter)
-	if !again && (len(t.fresh) == 0 || len(t.unanswered) >= MaxTickets) {
+	t.spacing = len(t.fresh) > 0 && len(t.unanswered) >= MaxTickets && now < t.asked+ticketSpacing
+	if !again && (len(t.fresh) == 0 || t.spacing) {
 		return
 	}
 	number, err := core.ReadIndex(now)

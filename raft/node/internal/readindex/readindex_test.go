@@ -120,3 +120,28 @@ func TestReadThatWaitsForAWorkingStateMachineDoesNotExpire(t *testing.T) {
 		t.Error("it waits for an entry that is not committed here")
 	}
 }
+
+func TestReadBehindManyTicketsGetsItsOwnAtTheDeadline(t *testing.T) {
+	var tracker Tracker[int]
+	c := &core{view: raft.View{Leader: 1, CommitIndex: 5}}
+	tracker.Expire(0, 0, 0)
+	for read := range MaxTickets + 2 {
+		tracker.Add(time.Minute, read)
+		tracker.Submit(0, c, time.Second)
+	}
+	if tracker.Deadline() != ticketSpacing {
+		t.Fatalf("the deadline is %v", tracker.Deadline())
+	}
+	tracker.Submit(ticketSpacing, c, time.Second)
+	if len(c.requests) != MaxTickets+1 || tracker.Deadline() != recheckInterval {
+		t.Fatalf("%d requests, and the deadline is %v", len(c.requests), tracker.Deadline())
+	}
+	c.view.Leader = raft.None
+	tracker.Add(time.Minute, 0)
+	tracker.Submit(ticketSpacing, c, time.Second)
+	now := tracker.Deadline()
+	tracker.Submit(now, c, time.Second)
+	if tracker.Deadline() <= now {
+		t.Error("without a leader, the deadline stays in the past")
+	}
+}
