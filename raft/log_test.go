@@ -129,14 +129,14 @@ func TestConflictTakesOneProbePerTerm(t *testing.T) {
 
 func TestWindow(t *testing.T) {
 	var w window
-	w.add(3, 100)
-	w.add(5, 50)
-	w.add(9, 10)
+	w.add(0, 3, 100)
+	w.add(0, 5, 50)
+	w.add(0, 9, 10)
 	for _, test := range []struct {
 		acked       uint64
 		left, bytes int
 	}{{2, 3, 160}, {4, 2, 60}, {4, 2, 60}, {3, 2, 60}, {9, 0, 0}, {20, 0, 0}} {
-		w.acked(test.acked)
+		w.acked(0, test.acked, &Config{})
 		if len(w.inflight) != test.left || w.bytes != test.bytes {
 			t.Errorf("after %d: %d messages, %d bytes, want %d, %d", test.acked, len(w.inflight), w.bytes, test.left, test.bytes)
 		}
@@ -144,7 +144,7 @@ func TestWindow(t *testing.T) {
 	if w.full(1, 1) {
 		t.Error("an empty window is full")
 	}
-	w.add(10, 1000)
+	w.add(0, 10, 1000)
 	if !w.full(9, 1000) || !w.full(1, 9999) || w.full(2, 1001) {
 		t.Error("full is wrong")
 	}

@@ -29,8 +29,8 @@ var modelFields = map[reflect.Type]string{
 	reflect.TypeFor[heldMessage](): "after m",
 	reflect.TypeFor[progress](): "id match next probing waiting window sentCommit lastHeard roundTrip arriving " +
 		"heartbeatAt round snapshot offset received resent",
-	reflect.TypeFor[window]():          "inflight bytes",
-	reflect.TypeFor[sent]():            "last bytes",
+	reflect.TypeFor[window]():          "inflight bytes extra fastest", // the last two stay 0 in the models
+	reflect.TypeFor[sent]():            "last bytes at",                // at is 0, like every clock of the models
 	reflect.TypeFor[reads]():           "round open began asked waiting leaseUntil handedOver",
 	reflect.TypeFor[readRequest]():     "from ticket round index",
 	reflect.TypeFor[transfer]():        "target deadline",

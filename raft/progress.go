@@ -64,27 +64,38 @@ func (p *progress) replicate() {
 	p.probing, p.waiting = false, false
 }
 
+// initialWindow is how many bytes may be in flight to a follower at first, unless Config.MaxInflightBytes is less.
+const initialWindow = 1 << 20
+
 // window lists the last index and size of each unacknowledged, non-empty AppendEntries to one follower, oldest first.
 // It limits how much is sent before an acknowledgement.
+//
+// A fixed limit would either leave a distant follower's link idle for most of each round trip, or fill a slow link with
+// entries behind which heartbeats and reads must wait. So the limit grows while messages are acknowledged almost as
+// soon as the fastest one was, and shrinks when they queue up. So it follows the bandwidth and the round trip.
 type window struct {
 	inflight []sent
 	bytes    int
+	extra    int           // what the limit has grown by
+	fastest  time.Duration // the shortest time until an acknowledgement, or 0 before the first
 }
 
 type sent struct {
 	last  uint64
 	bytes int
+	at    time.Duration
 }
 
-func (w *window) add(last uint64, bytes int) {
-	w.inflight = append(w.inflight, sent{last, bytes})
+func (w *window) add(now time.Duration, last uint64, bytes int) {
+	w.inflight = append(w.inflight, sent{last, bytes, now})
 	w.bytes += bytes
 }
 
-// acked removes the messages up to index.
-func (w *window) acked(index uint64) {
-	n := 0
+// acked removes the messages up to index, and adapts the limit.
+func (w *window) acked(now time.Duration, index uint64, cfg *Config) {
+	n, inUse := 0, 2*w.bytes >= initialWindow+w.extra
 	for n < len(w.inflight) && w.inflight[n].last <= index {
+		w.adapt(now-w.inflight[n].at, w.inflight[n].bytes, inUse, cfg)
 		w.bytes -= w.inflight[n].bytes
 		n++
 	}
@@ -94,8 +105,26 @@ func (w *window) acked(index uint64) {
 	}
 }
 
-func (w *window) clear() { w.inflight, w.bytes = w.inflight[:0], 0 }
+// adapt changes the limit after the acknowledgement of one message. Within a round trip, it doubles or halves at most.
+// It grows only if at least half of it was in use, because a light load says nothing about the link.
+func (w *window) adapt(took time.Duration, bytes int, inUse bool, cfg *Config) {
+	if w.fastest == 0 || took < w.fastest {
+		w.fastest = took
+	}
+	switch {
+	case took > w.fastest+cfg.ElectionTimeout/4: // a queue of that length delays no heartbeat too much
+		w.extra = max(0, w.extra-bytes/2)
+	case inUse:
+		w.extra = min(w.extra+bytes, max(0, cfg.MaxInflightBytes-initialWindow))
+	}
+}
 
-func (w *window) full(messages, bytes int) bool {
+// clear forgets the messages in flight, and what is known about the link.
+func (w *window) clear() { *w = window{inflight: w.inflight[:0]} }
+
+// full reports whether a limit is reached. That on messages grows with that on bytes.
+func (w *window) full(messages, maxBytes int) bool {
+	messages *= 1 + w.extra/initialWindow
+	bytes := min(initialWindow+w.extra, maxBytes)
 	return len(w.inflight) >= messages || len(w.inflight) > 0 && w.bytes >= bytes
 }

@@ -68,7 +68,7 @@ func (c *Core) sendAppend(p *progress) {
 		p.waiting = true
 		return
 	}
-	p.window.add(last, bytes)
+	p.window.add(c.now, last, bytes)
 	p.next = last + 1
 }
 
@@ -145,10 +145,12 @@ const slowLinkByteTime = 8 * time.Microsecond
 // retransmitDelay is the minimum delay of a packet that the network lost twice and had to retransmit.
 const retransmitDelay = time.Second
 
-// noteSent updates the estimated arrival time after bytes of entries or of a snapshot were sent to a follower.
+// noteSent updates the estimated arrival time after bytes of entries or of a snapshot were sent to a follower. Bytes
+// beyond the initial window add nothing, because they are sent only over a link that has proved to be fast.
 func (c *Core) noteSent(p *progress, bytes int) {
 	if !c.disconnected[p.id] {
 		p.arriving = max(p.arriving, c.now) + time.Duration(bytes)*slowLinkByteTime
+		p.arriving = min(p.arriving, c.now+initialWindow*slowLinkByteTime)
 	}
 }
 
@@ -313,7 +315,7 @@ func (c *Core) handleAppendReply(m Message) {
 		c.handleRefusal(p, m)
 		return
 	}
-	p.window.acked(m.LogIndex)
+	p.window.acked(c.now, m.LogIndex, &c.cfg)
 	if p.snapshot != nil && m.LogIndex >= p.snapshot.Index {
 		p.probe() // the follower has the snapshot, and needs the log after it
 	}

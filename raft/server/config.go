@@ -77,10 +77,10 @@ func (cfg *Config) addresses() map[raft.ID]string {
 	return all
 }
 
-// A leader keeps up to maxInflightBytes in flight to a follower, in messages of maxAppendBytes. The core's smaller
-// defaults are meant for WebRTC data channels.
+// A leader keeps up to maxInflightBytes in flight to a follower, in messages of maxAppendBytes, if the link is fast and
+// long enough to hold them. The core's smaller defaults are meant for WebRTC data channels.
 const (
-	maxInflightBytes = 1 << 20
+	maxInflightBytes = 8 << 20
 	maxAppendBytes   = 192 << 10
 )
 

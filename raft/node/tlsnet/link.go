@@ -14,8 +14,8 @@ import (
 
 const (
 	// maxWaiting bounds the frames that wait for a peer, in bytes. Send refuses a frame that would exceed it,
-	// unless no other frame waits.
-	maxWaiting = 4 << 20
+	// unless no other frame waits. It has room for all that a leader of package server keeps in flight.
+	maxWaiting = 16 << 20
 	// writeBuffer is the maximum number of queued bytes that are encrypted and sent in one write.
 	writeBuffer  = 64 << 10
 	pingInterval = time.Second
