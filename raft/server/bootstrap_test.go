@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"tabraft/raft"
 	"tabraft/raft/node"
@@ -277,7 +276,7 @@ func TestLostServerIsRemoved(t *testing.T) {
 		"at once": func(all []*member) { must.Succeed(t, all[0].Remove(t.Context(), 4)) },
 		"after a time": func(all []*member) {
 			for _, m := range all {
-				if after := m.Status().RemoveAfter; after != time.Hour {
+				if after := m.Status().RemoveAfter; after != 0 {
 					t.Errorf("the default is %v", after)
 				}
 				m.SetRemoveAfter(node.MinRemoveAfter)

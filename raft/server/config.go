@@ -8,10 +8,6 @@ import (
 	"tabraft/raft/node"
 )
 
-// RemoveAfter is how long a server may be disconnected before the leader removes it, provided that the removal lowers
-// the quorum size. That lets a new server replace a lost one. Node.SetRemoveAfter changes it.
-const RemoveAfter = time.Hour
-
 // Config configures a server.
 type Config struct {
 	// ID is the server's raft.ID, which is its position in Servers, counted from 1. Another computer may take it over

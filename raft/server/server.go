@@ -97,7 +97,7 @@ func startIn(cfg Config, env environment.Environment) (_ *Server, err error) {
 	started := make(chan struct{})
 	defer close(started)
 	c := node.Config{
-		Storage: log, Machine: cfg.Machine, Raft: cfg.core(), RemoveAfter: RemoveAfter, Clock: env.Clock,
+		Storage: log, Machine: cfg.Machine, Raft: cfg.core(), Clock: env.Clock,
 		Rand: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())),
 		Observer: func(e node.Event) {
 			if e.Message == nil {

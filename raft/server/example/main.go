@@ -67,7 +67,6 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	s.SetRemoveAfter(0) // an absent server stays a member, so that it can return
 	if *acceptLoss {
 		s.AcceptLoss()
 	}
