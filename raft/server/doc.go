@@ -4,7 +4,7 @@
 //  1. Write a deterministic node.StateMachine. Every server has one, and applies the same commands in the same order.
 //  2. Start a server in each of three programs, on three computers. They bootstrap the cluster when all have started.
 //  3. Propose commands at any server, and View the state at any server.
-//  4. Close stops a server, and the same Start restarts it.
+//  4. Close stops a server, and Start with the same Dir and a new Machine restarts it.
 //
 // Propose and View are linearizable. A command is acknowledged only after a majority has fsynced it, and is applied
 // exactly once, even across a failover. The state machine may be slow, and its state may have any size if it is a

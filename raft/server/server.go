@@ -94,6 +94,10 @@ func startIn(cfg Config, env environment.Environment) (_ *Server, err error) {
 		return nil, err
 	}
 	s.close = append(s.close, log.Close)
+	beginsWithSnapshot := log.HasSnapshot() || cfg.Restore != ""
+	if !beginsWithSnapshot && isUsed(cfg.Machine) {
+		return nil, errUsedMachine
+	}
 	started := make(chan struct{})
 	defer close(started)
 	c := node.Config{
@@ -121,6 +125,7 @@ func startIn(cfg Config, env environment.Environment) (_ *Server, err error) {
 	if s.Node, err = node.StartConcurrent(c, snapshots); err != nil {
 		return nil, err
 	}
+	noteUsed(cfg.Machine)
 	s.network.Attach(s.Node)
 	if cfg.TLS == nil {
 		s.certificates.host, _, _ = net.SplitHostPort(cfg.addresses()[c.ID]) // validate has checked the address

@@ -18,6 +18,13 @@ func (l *Log) IsNew() bool {
 	return l.stored.HardState.Term == 0
 }
 
+// HasSnapshot reports whether the log begins with a snapshot. It must be called before Load.
+func (l *Log) HasSnapshot() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.stored.Snapshot != nil
+}
+
 // LoadRecovery implements node.RecoveryStorage.
 func (l *Log) LoadRecovery() node.Recovery {
 	l.mu.Lock()
