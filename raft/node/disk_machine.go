@@ -30,7 +30,8 @@ import (
 //     checkpoint inside a snapshot is never believed.
 //
 // A database that is not trusted may still be the last copy of some writes. So that of another cluster is never
-// changed, and any other only once the cluster has a leader.
+// changed, and any other only once the cluster has a leader. One without a checkpoint may have the data of a service
+// that was not replicated before, so a databaseKeeper first saves it.
 
 // DiskMachine is a StateMachine that keeps its state in a database. After StartConcurrent, a restart resumes where the
 // database has stopped, and ApplyBatch is called instead of Apply. A database that is lost, or does not match the log,
@@ -204,6 +205,11 @@ type database struct {
 	batch   []Command // reused buffer
 }
 
+// databaseKeeper is a SnapshotStore that can save a copy of the database, as that of package server does.
+type databaseKeeper interface {
+	KeepDatabase() error
+}
+
 // openDatabase compares a database with the stored state of a server, and stores the new incarnation's claim. It does
 // not change the database. cluster is 0 if the server has none yet.
 func openDatabase(m DiskMachine, store SnapshotStore, cluster uint64, st *raft.Stored) (*database, error) {
@@ -217,6 +223,13 @@ func openDatabase(m DiskMachine, store SnapshotStore, cluster uint64, st *raft.S
 		return d, d.enter(cluster)
 	}
 	encoded, err := m.Checkpoint()
+	// At a first start, Checkpoint may refuse a database that has data. Its owner then needs the copy for Restore.
+	hasNoCheckpoint := len(encoded) == 0 && (err == nil || stored.Token == 0)
+	if keeper, ok := store.(databaseKeeper); ok && hasNoCheckpoint {
+		if err := keeper.KeepDatabase(); err != nil {
+			return nil, fmt.Errorf("storage failed: saving the database before its first use: %w", err)
+		}
+	}
 	if err != nil {
 		return nil, fmt.Errorf("reading the database's checkpoint: %w", err)
 	}

@@ -122,7 +122,7 @@ func startIn(cfg Config, env environment.Environment) (_ *Server, err error) {
 	s.close = append(s.close, s.network.Close)
 	c.Transport = s.network
 	env.Tune(&c)
-	if s.Node, err = node.StartConcurrent(c, snapshots); err != nil {
+	if s.Node, err = node.StartConcurrent(c, keepingStore{snapshots, s}); err != nil {
 		return nil, err
 	}
 	noteUsed(cfg.Machine)

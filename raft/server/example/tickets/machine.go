@@ -58,6 +58,9 @@ func (t tickets) ApplyBatch(commands []node.Command, checkpoint []byte) (results
 func (t tickets) Checkpoint() (checkpoint []byte, err error) {
 	err = t.db.View(func(tx *bolt.Tx) error {
 		checkpoint = bytes.Clone(tx.Bucket(raftBucket).Get(checkpointKey))
+		if first, _ := tx.Bucket(ticketsBucket).Cursor().First(); first != nil && checkpoint == nil {
+			return errors.New("it has tickets from before the cluster: move it away, and restore its backup")
+		}
 		return nil
 	})
 	return checkpoint, err
