@@ -9,6 +9,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"flag"
@@ -43,6 +44,7 @@ func main() {
 	id := flag.Uint64("id", 1, "the number of this server: its place in -servers")
 	servers := flag.String("servers", "localhost:7001,localhost:7002,localhost:7003", "the `addresses` of all servers")
 	clients := flag.String("http", "localhost:8001", "the `address` for clients")
+	operators := flag.String("admin", "", "the private `address` for operators (default localhost:9000 plus the id)")
 	join := flag.Bool("join", false, "join the cluster of the others as a new server")
 	restore := flag.String("restore", "", "begin with the backup in this `file`")
 	majority := flag.Bool("majority", false, "start or restore a cluster without waiting for all servers")
@@ -88,7 +90,22 @@ func main() {
 		}
 		fmt.Fprintln(w, owner)
 	})
-	http.HandleFunc("DELETE /servers/{id}", func(w http.ResponseWriter, r *http.Request) {
+	http.HandleFunc("GET /backup", http.NotFound) // a script with the wrong port must not take an answer for a backup
+	http.HandleFunc("GET /metrics", s.ServeMetrics)
+	go serveOperators(s, cmp.Or(*operators, fmt.Sprint("localhost:", 9000+*id)))
+	go func() {
+		<-s.Done()
+		s.Stop() // finishes the last write, which may record that this server was removed
+		log.Fatal(s.Err())
+	}()
+	log.Fatal(http.ListenAndServe(*clients, nil))
+}
+
+// serveOperators serves the routes that clients must not reach.
+func serveOperators(s *server.Server, address string) {
+	routes := http.NewServeMux()
+	routes.HandleFunc("GET /backup", s.ServeBackup)
+	routes.HandleFunc("DELETE /servers/{id}", func(w http.ResponseWriter, r *http.Request) {
 		member, err := strconv.ParseUint(r.PathValue("id"), 10, 64)
 		if err != nil {
 			http.Error(w, "give the number of a server", http.StatusBadRequest)
@@ -102,12 +119,5 @@ func main() {
 		}
 		fmt.Fprintln(w, "removed")
 	})
-	http.HandleFunc("GET /backup", s.ServeBackup)
-	http.HandleFunc("GET /metrics", s.ServeMetrics)
-	go func() {
-		<-s.Done()
-		s.Stop() // finishes the last write, which may record that this server was removed
-		log.Fatal(s.Err())
-	}()
-	log.Fatal(http.ListenAndServe(*clients, nil))
+	log.Fatal(http.ListenAndServe(address, routes))
 }

@@ -67,6 +67,8 @@ func newCluster(t *testing.T, size int) *cluster {
 
 func (c *cluster) client(id int) string { return fmt.Sprintf("%s:%d", c.hosts[id-1], 8000+id) }
 
+func (c *cluster) admin(id int) string { return fmt.Sprintf("%s:%d", c.hosts[id-1], 9000+id) }
+
 // start starts a server. The parameter known is the number of addresses in its -servers flag.
 func (c *cluster) start(id, known int, flags ...string) {
 	c.t.Helper()
@@ -74,7 +76,8 @@ func (c *cluster) start(id, known int, flags ...string) {
 	for i, host := range c.hosts[:known] {
 		servers = append(servers, fmt.Sprintf("%s:%d", host, 7001+i))
 	}
-	own := []string{"-id", fmt.Sprint(id), "-servers", strings.Join(servers, ","), "-http", c.client(id)}
+	own := []string{"-id", fmt.Sprint(id), "-servers", strings.Join(servers, ","), "-http", c.client(id),
+		"-admin", c.admin(id)}
 	run := exec.Command(c.program, append(own, flags...)...)
 	run.Dir, run.Env, run.Stderr = c.dir, append(os.Environ(), "EXAMPLE=1"), c.log
 	must.Succeed(c.t, run.Start())
@@ -90,11 +93,22 @@ func (c *cluster) kill(id int) {
 // request retries a request until the server answers, and returns the answer.
 func (c *cluster) request(id int, path string, form url.Values) string {
 	c.t.Helper()
+	return c.requestURL("http://"+c.client(id)+path, form)
+}
+
+// backup returns a backup from a server.
+func (c *cluster) backup(id int) []byte {
+	c.t.Helper()
+	return []byte(c.requestURL("http://"+c.admin(id)+"/backup", nil))
+}
+
+func (c *cluster) requestURL(address string, form url.Values) string {
+	c.t.Helper()
 	last := ""
 	for end := time.Now().Add(waitTimeout); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
-		answer, err := http.Get("http://" + c.client(id) + path)
+		answer, err := http.Get(address)
 		if form != nil {
-			answer, err = http.PostForm("http://"+c.client(id)+path, form)
+			answer, err = http.PostForm(address, form)
 		}
 		if err != nil {
 			last = err.Error()
@@ -107,7 +121,7 @@ func (c *cluster) request(id int, path string, form url.Values) string {
 		}
 		last = string(text)
 	}
-	c.t.Fatalf("server %d does not answer: %s", id, last)
+	c.t.Fatalf("%s does not answer: %s", address, last)
 	return ""
 }
 
@@ -116,6 +130,21 @@ func (c *cluster) want(id int, name, owner string) {
 	c.t.Helper()
 	if got := c.request(id, "/"+name, nil); got != owner+"\n" {
 		c.t.Errorf("server %d says that %s belongs to %q, not to %q", id, name, got, owner)
+	}
+}
+
+// wantNoOperatorRoutes checks that a client can neither remove a server nor download the state.
+func (c *cluster) wantNoOperatorRoutes(id int) {
+	c.t.Helper()
+	for method, path := range map[string]string{http.MethodDelete: "/servers/3", http.MethodGet: "/backup"} {
+		request, err := http.NewRequest(method, "http://"+c.client(id)+path, nil)
+		must.Succeed(c.t, err)
+		answer, err := http.DefaultClient.Do(request)
+		must.Succeed(c.t, err)
+		answer.Body.Close()
+		if answer.StatusCode != http.StatusNotFound {
+			c.t.Errorf("a client's %s %s: %s", method, path, answer.Status)
+		}
 	}
 }
 
@@ -150,6 +179,7 @@ func TestClusterSurvivesLosingItsLeader(t *testing.T) {
 			t.Errorf("%s: %s", path, answer.Status)
 		}
 	}
+	c.wantNoOperatorRoutes(1)
 	lost := c.leader()
 	c.kill(lost)
 	for id := range c.runs {
@@ -161,7 +191,7 @@ func TestClusterSurvivesLosingItsLeader(t *testing.T) {
 	c.want(lost, "blue", "Mia")
 
 	backup := filepath.Join(t.TempDir(), "backup")
-	must.Succeed(t, os.WriteFile(backup, []byte(c.request(4, "/backup", nil)), 0o600))
+	must.Succeed(t, os.WriteFile(backup, c.backup(4), 0o600))
 	other := newCluster(t, 3)
 	for id := 1; id <= 3; id++ {
 		other.start(id, 3, "-restore", backup)

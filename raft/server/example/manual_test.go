@@ -31,6 +31,7 @@ type manual struct {
 	commands []string // the commands that have not run yet
 	local    *strings.Replacer
 	clients  []string // the HTTP address of each server
+	admins   []string // the address of each server for operators
 	log      *os.File // what all commands have written to standard error
 	running  map[int]*exec.Cmd
 	claims   int // the number of names that survivesEachStop has claimed
@@ -42,12 +43,14 @@ var (
 )
 
 func readManual(t *testing.T) *manual {
-	root, addresses := doctest.Root(t), fixture.Addresses(t, 9)
-	m := &manual{t: t, dir: t.TempDir(), commands: doctest.Lines(t), clients: addresses[4:8], running: map[int]*exec.Cmd{}}
+	root, addresses := doctest.Root(t), fixture.Addresses(t, 13)
+	m := &manual{t: t, dir: t.TempDir(), commands: doctest.Lines(t), clients: addresses[4:8], admins: addresses[9:],
+		running: map[int]*exec.Cmd{}}
 	pairs := []string{"HOST/tabraft@main", "'" + root + "'", "-host localhost", "-host 127.0.0.1"}
 	for i, host := range []string{"one", "two", "three", "four"} {
 		pairs = append(pairs, host+".example.org:7001", addresses[i], host+".example.org", "127.0.0.1",
-			fmt.Sprint("localhost:", 7001+i), addresses[i], fmt.Sprint("localhost:", 8001+i), m.clients[i])
+			fmt.Sprint("localhost:", 7001+i), addresses[i], fmt.Sprint("localhost:", 8001+i), m.clients[i],
+			fmt.Sprint("localhost:", 9001+i), m.admins[i])
 	}
 	pairs = append(pairs, "new.example.org:7001", addresses[8])
 	m.local = strings.NewReplacer(pairs...)
@@ -92,6 +95,7 @@ func (m *manual) start(line string, ids ...int) {
 	m.t.Helper()
 	for _, id := range ids {
 		own := idFlag.ReplaceAllString(strings.TrimSuffix(line, " &"), fmt.Sprint("-id ", id))
+		own += " -admin " + m.admins[id-1]
 		m.running[id] = m.shell("exec " + strings.Replace(own, "-http :8001", "-http "+m.clients[id-1], 1))
 		must.Succeed(m.t, m.running[id].Start())
 	}

@@ -140,7 +140,7 @@ func TestSecondVersionOfTheStateMachine(t *testing.T) {
 
 		// In a backup, a snapshot has replaced that entry.
 		backup := filepath.Join(t.TempDir(), "backup")
-		must.Succeed(t, os.WriteFile(backup, []byte(c.request(3, "/backup", nil)), 0o600))
+		must.Succeed(t, os.WriteFile(backup, c.backup(3), 0o600))
 		restored := newCluster(t, 3)
 		for i, program := range []string{second, second, first} {
 			restored.program = program

@@ -1,9 +1,11 @@
 package main
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -149,6 +151,7 @@ func TestTicketsSurviveKills(t *testing.T) {
 	}
 	c.awaitSales(1)
 	stopClients()
+	c.wantNoOperatorRoutes(1)
 	for id := 1; id <= 3; id++ {
 		c.check(id)
 	}
@@ -208,5 +211,34 @@ func resumeTickets(t *testing.T, release string) {
 	}
 	if log := c.logged(); strings.Count(log, "resuming with the database") != 3 || strings.Contains(log, "rebuilt") {
 		t.Error("not every server has resumed")
+	}
+}
+
+// The steps are those of the guide. The old database is that of a cluster whose checkpoint this program cannot see.
+func TestTicketsFromBeforeTheClusterAreKept(t *testing.T) {
+	tier.Lab(t)
+	c := newTicketCluster(t)
+	c.start(1, 1)
+	c.request(1, "/Mia", url.Values{})
+	c.kill(1)
+	database := filepath.Join(c.dir, "tickets-1.db")
+	content, err := os.ReadFile(database)
+	must.Succeed(t, err)
+	must.Succeed(t, os.WriteFile(database, bytes.ReplaceAll(content, []byte("checkpoint"), []byte("checkpoinx")), 0o600))
+	must.Succeed(t, os.RemoveAll(filepath.Join(c.dir, "server-1")))
+
+	c.start(1, 3)
+	c.waitForExit(1, func() {})
+	backups, err := filepath.Glob(filepath.Join(c.dir, "server-1", "database-*.backup"))
+	if err != nil || len(backups) != 1 || !strings.Contains(c.logged(), "tickets from before the cluster") {
+		t.Fatalf("the backups are %q: %v", backups, err)
+	}
+	must.Succeed(t, os.Rename(database, filepath.Join(c.dir, "old.db")))
+	for id := 1; id <= 3; id++ {
+		c.start(id, 3, "-restore", backups[0])
+	}
+	c.want(3, "Mia", "1")
+	if ticket := c.request(2, "/Tom", url.Values{}); ticket != "2\n" {
+		t.Errorf("the next ticket is %q", ticket)
 	}
 }

@@ -30,6 +30,7 @@ func main() {
 	id := flag.Uint64("id", 1, "the number of this server: its place in -servers")
 	servers := flag.String("servers", "localhost:7001,localhost:7002,localhost:7003", "the `addresses` of all servers")
 	clients := flag.String("http", "localhost:8001", "the `address` for clients")
+	operators := flag.String("admin", "", "the private `address` for operators (default localhost:9000 plus the id)")
 	join := flag.Bool("join", false, "join the cluster of the others as a new server")
 	restore := flag.String("restore", "", "begin with the backup in this `file`")
 	flag.Parse()
@@ -56,8 +57,9 @@ func main() {
 		err := s.ViewContext(r.Context(), func() { ticket, readErr = state.ticketOf(r.PathValue("customer")) })
 		respond(w, ticket, cmp.Or(err, readErr))
 	})
-	http.HandleFunc("GET /backup", s.ServeBackup)
+	http.HandleFunc("GET /backup", http.NotFound) // a script with the wrong port must not take an answer for a backup
 	http.HandleFunc("GET /metrics", s.ServeMetrics)
+	go serveOperators(s, cmp.Or(*operators, fmt.Sprint("localhost:", 9000+*id)))
 	go func() {
 		<-s.Done()
 		log.Fatal(s.Err())
@@ -74,4 +76,11 @@ func respond(w http.ResponseWriter, ticket string, err error) {
 	default:
 		fmt.Fprintln(w, ticket)
 	}
+}
+
+// serveOperators serves the routes that clients must not reach.
+func serveOperators(s *server.Server, address string) {
+	routes := http.NewServeMux()
+	routes.HandleFunc("GET /backup", s.ServeBackup)
+	log.Fatal(http.ListenAndServe(address, routes))
 }
