@@ -51,6 +51,7 @@ func (n *Node) handleFrame(now time.Duration, peer raft.ID, b []byte) {
 	case wire.KindFetch, wire.KindBlock:
 		n.executor.handleBlock(now, f)
 	case wire.KindProposeReply:
+		n.executor.compareReplies(f.Replies)
 		n.proposals.HandleReplies(n.proposalRound(now), f.Replies)
 	case wire.KindRemove:
 		n.requestRemoval(f.From, f.Remove)

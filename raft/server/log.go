@@ -71,6 +71,10 @@ func (s *Server) logEvent(e node.Event) {
 			s.log.Warn("the database will be rebuilt from the log, unless it turns out to be another cluster's",
 				"reason", e.Err)
 		}
+	case node.EventResultsDiffer:
+		if s.differing.Add(1) == 1 {
+			s.logDifferingResults("index", e.Index)
+		}
 	case node.EventExpired:
 		s.log.Warn("removing a server that was away for too long", "server", uint64(e.Peer))
 	case node.EventForeign:
@@ -109,6 +113,11 @@ func (s *Server) logSlowApply(e node.Event) {
 		s.log.Warn("commands and reads at this server wait: find out what Apply waits for, which may be Snapshot, "+
 			"Restore or a View. A backlog clears by itself; otherwise restart the server", "index", e.Index, "error", e.Err)
 	}
+}
+
+func (s *Server) logDifferingResults(pairs ...any) {
+	s.log.Warn("this server and the leader have got different results for one command, so their states may differ: "+
+		"look for map order, clocks and randomness in Apply, and for state that Snapshot or Restore leaves out", pairs...)
 }
 
 func (s *Server) noteLeader(l Leadership) {
@@ -210,6 +219,9 @@ func (s *Server) repeatWarnings() {
 			s.certificates.check(now, s.log)
 			s.logRecovery(s.Status().Recovery)
 			s.logRivals()
+			if count := s.differing.Load(); count > 0 {
+				s.logDifferingResults("commands", count)
+			}
 		case <-s.Done():
 			return
 		}

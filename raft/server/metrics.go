@@ -23,6 +23,9 @@ func (s *Server) ServeMetrics(w http.ResponseWriter, _ *http.Request) {
 	write := func(name, help string, value any) {
 		fmt.Fprintf(&out, "# HELP %s %s\n# TYPE %[1]s gauge\n%[1]s %[3]v\n", name, help, value)
 	}
+	count := func(name, help string, value uint64) {
+		fmt.Fprintf(&out, "# HELP %s %s\n# TYPE %[1]s counter\n%[1]s %[3]v\n", name, help, value)
+	}
 	write("tabraft_up", "1, or 0 if the server has stopped.", number(isUp))
 	write("tabraft_leader", "1 on the server that leads.", number(isUp && st.Role == raft.Leader))
 	write("tabraft_has_leader", "1 if this server knows a leader.", number(isUp && st.Leader != raft.None))
@@ -35,9 +38,8 @@ func (s *Server) ServeMetrics(w http.ResponseWriter, _ *http.Request) {
 	write("tabraft_snapshot_index", "The last log entry in the latest snapshot.", st.SnapshotIndex)
 	write("tabraft_storage_silent_seconds", "How long the disk has not answered.", st.StorageSilent.Seconds())
 	write("tabraft_apply_silent_seconds", "How far the state machine is behind.", st.ApplySilent.Seconds())
-	fmt.Fprint(&out, "# HELP tabraft_refused_commands_total Commands that have failed with ErrOverloaded.\n",
-		"# TYPE tabraft_refused_commands_total counter\n")
-	fmt.Fprintln(&out, "tabraft_refused_commands_total", st.Refused)
+	count("tabraft_refused_commands_total", "Commands that have failed with ErrOverloaded.", st.Refused)
+	count("tabraft_differing_results_total", "Commands whose result here was not the leader's.", s.differing.Load())
 	snapshotMetrics(st, write)
 	write("tabraft_recovering", "1 while this server waits to bootstrap, or recovers from a loss of data.",
 		number(st.Recovery.Phase != node.PhaseNormal || st.LastIndex == 0))

@@ -28,6 +28,7 @@ type Server struct {
 	certificates certificates
 	log          node.Logger
 	changes      leaderChanges
+	differing    atomic.Uint64 // counts the events of the kind node.EventResultsDiffer
 	closing      sync.Mutex
 	close        []func() error // Close calls these in reverse order, after the node has stopped
 

@@ -1,12 +1,14 @@
 package server
 
 import (
+	"crypto/rand"
 	"errors"
 	"runtime"
 	"sync"
 	"sync/atomic"
 	"testing"
 
+	"tabraft/raft/server/internal/fixture"
 	"tabraft/raft/testkit/tier"
 )
 
@@ -66,4 +68,26 @@ func TestStopReleasesTheDirectory(t *testing.T) {
 	m.Stop()
 	start(m)
 	m.want("green")
+}
+
+// randomMachine is not deterministic.
+type randomMachine struct{ textMachine }
+
+func (*randomMachine) Apply(uint64, []byte) []byte { return []byte(rand.Text()) }
+
+func TestApplyThatIsNotDeterministicIsLoggedAndCounted(t *testing.T) {
+	tier.Long(t)
+	all := newMembers(t, 3)
+	for _, m := range all {
+		m.cfg.Machine = &randomMachine{}
+	}
+	start(all...)
+	var follower *member
+	fixture.Eventually(t, "a follower counts a difference", func() bool {
+		_, others := leaderOf(t, all...)
+		follower = others[0]
+		follower.write("anything")
+		return follower.metric("tabraft_differing_results_total") != "0"
+	})
+	follower.awaitLog("different results for one command")
 }
