@@ -11,7 +11,8 @@
 // node.Streamer. A node.DiskMachine keeps its state in a database.
 //
 // The program in the folder example is a small but complete name registry, and example/tickets uses a database. The Go
-// guide in www/docs explains how to run them, and what to do when a disk or a computer is lost.
+// guide in www/docs explains how to run them, and what to do when a disk or a computer is lost. Package clustertest
+// runs your state machine in a test.
 //
 // Read config.go and server.go first, then bootstrap.go (how a server finds its cluster), tls.go and backup.go.
 package server

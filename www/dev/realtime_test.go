@@ -23,6 +23,9 @@ var realTime = []string{
 	"NewSystemClock", "node.NewSystemClock",
 }
 
+// virtualTime lists the calls that run a function in virtual time.
+var virtualTime = []string{"synctest.Test", "clustertest.Run"}
+
 // harmless lists the tests and helpers whose use of real time cannot affect a result, each with the reason.
 var harmless = map[string]string{
 	"raft .summary": "it only prints a duration",
@@ -99,7 +102,7 @@ func (g callGraph) reach(from string, targets []string, seen map[string]bool) st
 	return ""
 }
 
-// callsInRealTime returns the call graph of a package's test files. If a function reaches synctest.Test, its function
+// callsInRealTime returns the call graph of a package's test files. If a function reaches virtualTime, its function
 // literals, other than subtests, are assumed to run in virtual time.
 func callsInRealTime(t *testing.T, repository fs.FS, dir string) callGraph {
 	files, err := fs.Glob(repository, dir+"/*_test.go")
@@ -127,7 +130,7 @@ func callsInRealTime(t *testing.T, repository fs.FS, dir string) callGraph {
 	}
 	real := maps.Clone(all)
 	for caller := range all {
-		if all.reach(caller, []string{"synctest.Test"}, map[string]bool{}) != "" {
+		if all.reach(caller, virtualTime, map[string]bool{}) != "" {
 			real[caller] = outsideLiterals[caller]
 		}
 	}

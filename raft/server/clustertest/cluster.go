@@ -1,0 +1,243 @@
+package clustertest
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/internal/environment"
+	"tabraft/raft/node"
+	"tabraft/raft/node/wal"
+	"tabraft/raft/server"
+)
+
+const (
+	// waitLimit is how long a method waits for the cluster, in virtual time, and pollInterval how often it looks.
+	waitLimit    = time.Minute
+	pollInterval = 10 * time.Millisecond
+	// A server takes a snapshot after snapshotEntries entries.
+	snapshotEntries = 5
+)
+
+// Cluster is a test's servers. Their ids count from 1. Only the test's own goroutine may call its methods, which fail
+// the test if they cannot do their work.
+type Cluster[M node.StateMachine] struct {
+	t          testing.TB
+	newMachine func() M
+	network    *network
+	addresses  []string
+	members    []*member[M]
+	history    *history
+}
+
+// member is a server's directory, with its latest incarnation.
+type member[M node.StateMachine] struct {
+	dir     string
+	server  *server.Server
+	machine M
+}
+
+func (m *member[M]) isUp() bool { return m.server != nil && m.server.Err() == nil }
+
+// Run starts the given number of servers, and calls test. Afterwards it heals the network, restarts each server from a
+// snapshot, and checks the state machine. newMachine is called for each start and for the checks, and must return an
+// empty machine that shares no state with another. For a node.DiskMachine, it must open a new database.
+func Run[M node.StateMachine](t *testing.T, servers int, newMachine func() M, test func(*testing.T, *Cluster[M])) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		run(t, servers, newMachine, func(c *Cluster[M]) { test(t, c) })
+	})
+}
+
+func run[M node.StateMachine](t testing.TB, servers int, newMachine func() M, test func(*Cluster[M])) {
+	c := &Cluster[M]{t: t, newMachine: newMachine, network: newNetwork(), history: newHistory()}
+	if servers < 1 {
+		t.Fatalf("a cluster needs a server, and this one has %d", servers)
+	}
+	for id := 1; id <= servers; id++ {
+		c.addresses = append(c.addresses, fmt.Sprintf("server%d:7001", id))
+		c.members = append(c.members, &member[M]{dir: t.TempDir()})
+	}
+	t.Cleanup(func() {
+		for id := 1; id <= servers; id++ {
+			c.Stop(id)
+		}
+		c.replay()
+	})
+	for id := 1; id <= servers; id++ {
+		c.Start(id)
+	}
+	test(c)
+	c.restartAll()
+}
+
+// restartAll checks that the servers agree, also when each in turn has restarted from a snapshot.
+func (c *Cluster[M]) restartAll() {
+	c.Heal()
+	var ids []int
+	for i, m := range c.members {
+		if m.server != nil && errors.Is(m.server.Err(), node.ErrRemoved) {
+			continue
+		}
+		ids = append(ids, i+1)
+		if !m.isUp() {
+			c.Start(i + 1)
+		}
+	}
+	c.Agree()
+	for _, id := range ids {
+		if s := c.Server(id); s.Err() == nil {
+			if _, err := s.Snapshot(context.Background()); err != nil {
+				c.t.Fatalf("server %d cannot take a snapshot: %v", id, err)
+			}
+			c.Start(id)
+			c.Agree()
+		}
+	}
+}
+
+func (c *Cluster[M]) member(id int) *member[M] {
+	c.t.Helper()
+	if id < 1 || id > len(c.members) {
+		c.t.Fatalf("there is no server %d: the ids are 1 to %d", id, len(c.members))
+	}
+	return c.members[id-1]
+}
+
+// Server returns a server. Each Start makes a new one.
+func (c *Cluster[M]) Server(id int) *server.Server { return c.member(id).server }
+
+// Machine returns a server's state machine. Read it only inside that server's View.
+func (c *Cluster[M]) Machine(id int) M { return c.member(id).machine }
+
+// Stop stops a server without a handover. Its directory stays.
+func (c *Cluster[M]) Stop(id int) {
+	if s := c.Server(id); s != nil {
+		s.Stop()
+	}
+}
+
+// Start starts a server from its directory, with a new state machine. If the server is running, Start stops it first.
+func (c *Cluster[M]) Start(id int) {
+	c.t.Helper()
+	c.Stop(id)
+	m, machine := c.member(id), c.newMachine()
+	snapshotIsDue := make(chan struct{}, 1)
+	start := environment.StartServer.(func(server.Config, environment.Environment) (*server.Server, error))
+	s, err := start(server.Config{
+		ID: uint64(id), Servers: c.addresses, Dir: m.dir, Machine: c.history.record(machine),
+		TLS:    &tls.Config{RootCAs: x509.NewCertPool(), Certificates: []tls.Certificate{{}}}, // the network ignores it
+		Logger: slog.New(slog.NewTextHandler(c.t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn})),
+	}, environment.Environment{
+		Disk:    func(d *wal.Dir, s *wal.Snapshots) (wal.Store, node.SnapshotStore) { return d, s },
+		Clock:   node.NewSystemClock(),
+		Network: c.network.listen(c.addresses[id-1]),
+		Tune:    func(cfg *node.Config) { c.tune(cfg, snapshotIsDue) },
+	})
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	m.server, m.machine = s, machine
+	go takeSnapshots(s, snapshotIsDue)
+}
+
+// tune makes a server ask for snapshots, and keep so few entries that a follower which falls behind gets a snapshot.
+func (c *Cluster[M]) tune(cfg *node.Config, snapshotIsDue chan<- struct{}) {
+	cfg.Raft.RetainedBytes = 256
+	observer, applied := cfg.Observer, 0
+	cfg.Observer = func(e node.Event) {
+		observer(e)
+		switch e.Kind {
+		case node.EventResultsDiffer:
+			c.history.noteDifference(fmt.Sprintf("the command at index %d has different results", e.Index))
+		case node.EventApplied:
+			applied += len(e.Entries)
+		}
+		if applied >= snapshotEntries && len(snapshotIsDue) == 0 {
+			applied = 0
+			snapshotIsDue <- struct{}{}
+		}
+	}
+}
+
+func takeSnapshots(s *server.Server, isDue <-chan struct{}) {
+	for {
+		select {
+		case <-isDue:
+			_, _ = s.Snapshot(context.Background()) // the server logs a failure, and restartAll fails at it
+		case <-s.Done():
+			return
+		}
+	}
+}
+
+// Partition cuts the given servers off from all others, in place of any earlier partition.
+func (c *Cluster[M]) Partition(ids ...int) {
+	c.t.Helper()
+	side := map[string]bool{}
+	for _, id := range ids {
+		c.member(id)
+		side[c.addresses[id-1]] = true
+	}
+	c.network.partition(side)
+}
+
+// Heal ends a partition.
+func (c *Cluster[M]) Heal() { c.Partition() }
+
+// Leader waits until a server leads and reaches a quorum, and returns its id.
+func (c *Cluster[M]) Leader() (id int) {
+	c.t.Helper()
+	c.await("a leader, which needs a quorum", func() bool {
+		id = 1 + slices.IndexFunc(c.members, (*member[M]).leads)
+		return id > 0
+	})
+	return id
+}
+
+func (m *member[M]) leads() bool {
+	if !m.isUp() || m.server.Status().Role != raft.Leader {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), 10*pollInterval)
+	defer cancel()
+	_, err := m.server.Read(ctx)
+	return err == nil && m.server.Status().Role == raft.Leader
+}
+
+// Propose commits a command at the leader, and returns the result of Apply.
+func (c *Cluster[M]) Propose(command []byte) []byte {
+	c.t.Helper()
+	result, err := c.Server(c.Leader()).Propose(context.Background(), command)
+	if err != nil {
+		c.t.Fatalf("the command %.80q has failed: %v", command, err)
+	}
+	return result.Value
+}
+
+// await waits until a condition holds. It fails if a server has stopped by itself, as after an error of Restore.
+func (c *Cluster[M]) await(what string, holds func() bool) {
+	c.t.Helper()
+	for end := time.Now().Add(waitLimit); ; time.Sleep(pollInterval) {
+		done := holds()
+		for i, m := range c.members {
+			if err := m.server.Err(); err != nil && !errors.Is(err, node.ErrStopped) && !errors.Is(err, node.ErrRemoved) {
+				c.t.Fatalf("server %d has stopped: %v", i+1, err)
+			}
+		}
+		if done {
+			return
+		}
+		if time.Now().After(end) {
+			c.t.Fatalf("waited %v in vain for %s", waitLimit, what)
+		}
+	}
+}

@@ -1,0 +1,247 @@
+package clustertest
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/gob"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math/rand/v2"
+	"runtime"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/node"
+	"tabraft/raft/testkit/must"
+)
+
+// queue is a job queue, whose snapshots have its map in any order. bug names its fault, if it has one.
+type queue struct {
+	Jobs     map[int]string
+	Next     int
+	bug      string
+	restores *atomic.Int32
+}
+
+func queueWith(bug string) func() *queue {
+	restores := new(atomic.Int32)
+	return func() *queue { return &queue{Jobs: map[int]string{}, bug: bug, restores: restores} }
+}
+
+func (q *queue) Apply(_ uint64, command []byte) []byte {
+	if job, ok := strings.CutPrefix(string(command), "add "); ok {
+		switch q.bug {
+		case "a clock":
+			job += time.Now().Format(time.DateOnly)
+		case "randomness":
+			job += fmt.Sprint(rand.Uint64())
+		}
+		q.Next++
+		q.Jobs[q.Next] = job
+		return nil
+	}
+	numbers := slices.Collect(maps.Keys(q.Jobs))
+	if q.bug != "map order" {
+		slices.Sort(numbers)
+	}
+	job := q.Jobs[numbers[0]]
+	delete(q.Jobs, numbers[0])
+	return []byte(job)
+}
+
+func (q *queue) Snapshot() []byte {
+	saved := queue{Jobs: q.Jobs, Next: q.Next}
+	if q.bug == "a Snapshot that forgets a field" {
+		saved.Next = 0
+	}
+	var b bytes.Buffer
+	if err := gob.NewEncoder(&b).Encode(saved); err != nil {
+		panic(err)
+	}
+	return b.Bytes()
+}
+
+func (q *queue) Restore(data []byte) error {
+	q.restores.Add(1)
+	var saved queue
+	if err := gob.NewDecoder(bytes.NewReader(data)).Decode(&saved); err != nil {
+		return err
+	}
+	switch q.bug {
+	case "a Restore that does nothing":
+		return nil
+	case "a Restore that fails":
+		return errors.New("a bug")
+	case "a Restore that forgets a field":
+		saved.Next = q.Next
+	}
+	if q.bug != "a Restore that keeps old items" {
+		clear(q.Jobs)
+	}
+	maps.Copy(q.Jobs, saved.Jobs)
+	q.Next = saved.Next
+	return nil
+}
+
+// streamingQueue is a node.Streamer, so nobody should call its Snapshot or Restore.
+type streamingQueue struct{ *queue }
+
+func (streamingQueue) Snapshot() []byte     { panic("not streamed") }
+func (streamingQueue) Restore([]byte) error { panic("not streamed") }
+
+func (q streamingQueue) SnapshotStream() func(io.Writer) error {
+	data := q.queue.Snapshot()
+	return func(w io.Writer) error { _, err := w.Write(data); return err }
+}
+
+func (q streamingQueue) RestoreStream(r io.Reader) error {
+	data, err := io.ReadAll(r)
+	return errors.Join(err, q.queue.Restore(data))
+}
+
+// databaseQueue is a node.DiskMachine.
+type databaseQueue struct{ *queue }
+
+func (databaseQueue) Checkpoint() ([]byte, error) { return nil, nil }
+func (q databaseQueue) Reset() error              { clear(q.Jobs); q.Next = 0; return nil }
+
+func (q databaseQueue) ApplyBatch(commands []node.Command, _ []byte) (results [][]byte, err error) {
+	for _, c := range commands {
+		results = append(results, q.Apply(c.Index, c.Data))
+	}
+	return results, nil
+}
+
+// failures is a testing.TB that records its first failure instead of failing.
+type failures struct {
+	testing.TB
+	first string
+}
+
+func (f *failures) Failed() bool { return f.first != "" }
+
+func (f *failures) Fatalf(format string, args ...any) {
+	f.first = cmp.Or(f.first, fmt.Sprintf(format, args...))
+	runtime.Goexit()
+}
+
+func (f *failures) Cleanup(cleanup func()) { f.TB.Cleanup(func() { untilGoexit(cleanup) }) }
+
+func untilGoexit(f func()) {
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		f()
+	}()
+	<-done
+}
+
+// failureOf runs a short test of a queue without any fault of the servers, and returns its failure.
+func failureOf[M node.StateMachine](t *testing.T, newMachine func() M) string {
+	f := &failures{}
+	synctest.Test(t, func(t *testing.T) {
+		f.TB = t
+		untilGoexit(func() {
+			run(f, 3, newMachine, func(c *Cluster[M]) {
+				for _, command := range []string{"add a", "add b", "add c", "add d", "add e", "take", "take", "add f"} {
+					c.Propose([]byte(command))
+				}
+			})
+		})
+	})
+	return f.first
+}
+
+func TestFaultsOfAMachineFailItsTest(t *testing.T) {
+	for bug, words := range map[string]string{
+		"":                                "",
+		"map order":                       "order of a map",
+		"a clock":                         "on a clock",
+		"randomness":                      "on randomness",
+		"a Snapshot that forgets a field": "must carry the whole state",
+		"a Restore that does nothing":     "Restore",
+		"a Restore that fails":            "a bug",
+		"a Restore that forgets a field":  "Restore",
+		"a Restore that keeps old items":  "Restore does not replace",
+	} {
+		t.Run(cmp.Or(bug, "none"), func(t *testing.T) {
+			newQueue := queueWith(bug)
+			for form, failure := range map[string]string{
+				"in memory": failureOf(t, newQueue),
+				"streaming": failureOf(t, func() streamingQueue { return streamingQueue{newQueue()} }),
+			} {
+				if (failure == "") != (bug == "") || !strings.Contains(failure, words) {
+					t.Errorf("%s, the failure is %q", form, failure)
+				}
+			}
+		})
+	}
+}
+
+func TestFaultsOfADatabaseFailItsTest(t *testing.T) {
+	for _, bug := range []string{"", "randomness", "a Restore that forgets a field"} {
+		newQueue := queueWith(bug)
+		if failure := failureOf(t, func() databaseQueue { return databaseQueue{newQueue()} }); (failure == "") != (bug == "") {
+			t.Errorf("with %q, the failure is %q", bug, failure)
+		}
+	}
+}
+
+// stampedQueue has another snapshot each time.
+type stampedQueue struct{ *queue }
+
+func (q stampedQueue) Snapshot() []byte { return fmt.Append(q.queue.Snapshot(), rand.Uint64()) }
+
+func (q stampedQueue) Equal(other stampedQueue) bool {
+	return q.Next == other.Next && maps.Equal(q.Jobs, other.Jobs)
+}
+
+func TestMethodEqualComparesStates(t *testing.T) {
+	for _, bug := range []string{"", "randomness"} {
+		newQueue := queueWith(bug)
+		if failure := failureOf(t, func() stampedQueue { return stampedQueue{newQueue()} }); (failure == "") != (bug == "") {
+			t.Errorf("with %q, the failure is %q", bug, failure)
+		}
+	}
+}
+
+func TestPartitionedLeaderIsReplacedAndCatchesUpByASnapshot(t *testing.T) {
+	Run(t, 3, queueWith(""), func(t *testing.T, c *Cluster[*queue]) {
+		c.Propose([]byte("add a"))
+		old := c.Leader()
+		c.Partition(old)
+		for range 30 {
+			c.Propose([]byte("add b"))
+		}
+		if err := c.Server(old).View(func() {}); !errors.Is(err, node.ErrNoLeader) || c.Leader() == old {
+			t.Fatalf("behind the partition, a read ends with %v", err)
+		}
+		c.Heal()
+		var jobs int
+		must.Succeed(t, c.Server(old).View(func() { jobs = len(c.Machine(old).Jobs) }))
+		if restores := c.Machine(old).restores.Load(); jobs != 31 || restores == 0 {
+			t.Errorf("the old leader has %d jobs, after %d restores", jobs, restores)
+		}
+	})
+}
+
+func TestStoppedAndRemovedServersDoNotFailATest(t *testing.T) {
+	Run(t, 5, queueWith(""), func(t *testing.T, c *Cluster[*queue]) {
+		c.Propose([]byte("add a"))
+		c.Agree()
+		c.Stop(2)
+		must.Succeed(t, c.Server(1).Remove(context.Background(), raft.ID(5)))
+		c.Stop(5)
+		if job := c.Propose([]byte("take")); string(job) != "a" {
+			t.Errorf("the job is %q", job)
+		}
+	})
+}
