@@ -35,7 +35,8 @@ type Config struct {
 	// Restore is a file with a Backup. A new cluster begins with its state. All Servers need the same file. It is read
 	// only while Dir is empty.
 	Restore string
-	// Logger receives messages about elections, connections, recovery and certificates. The default is slog.Default().
+	// Logger receives messages about elections, connections, recovery and certificates, each with the attribute "id". The
+	// default is slog.Default().
 	Logger node.Logger
 
 	// Listen is the address at which the server listens, if that is not its address in Servers: behind a port mapping

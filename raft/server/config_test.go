@@ -206,8 +206,8 @@ func reconnect(t *testing.T, all []*member, state string) {
 	m.out.text.Reset()
 	m.out.mu.Unlock()
 	start(m)
-	m.awaitLog(`"tlsnet: connected" server=1`)
-	m.awaitLog(`"tlsnet: connected" server=2`)
+	m.awaitLog(`"tlsnet: connected" id=3 server=1`)
+	m.awaitLog(`"tlsnet: connected" id=3 server=2`)
 	m.write(state)
 }
 

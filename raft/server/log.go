@@ -132,6 +132,7 @@ func (s *Server) noteLeader(l Leadership) {
 		s.log.Info("lost the leader", "leader", was.Leader, "term", was.Term)
 	}
 	s.leadership = l
+	s.beginTenure(l.Self)
 	s.changes.put(l)
 }
 

@@ -29,6 +29,11 @@ func (s *Server) ServeMetrics(w http.ResponseWriter, _ *http.Request) {
 	write("tabraft_up", "1, or 0 if the server has stopped.", number(isUp))
 	write("tabraft_leader", "1 on the server that leads.", number(isUp && st.Role == raft.Leader))
 	write("tabraft_has_leader", "1 if this server knows a leader.", number(isUp && st.Leader != raft.None))
+	leader := st.Leader
+	if !isUp {
+		leader = raft.None
+	}
+	write("tabraft_leader_id", "The leader's id, or 0 if this server knows none.", uint64(leader))
 	write("tabraft_term", "Raft's term. It rises with each election.", st.Term)
 	write("tabraft_voters", "Servers that vote.", len(st.Configuration.Voters))
 	write("tabraft_outdated_servers", "Members that run an older tabraft.", len(st.Outdated))
@@ -52,14 +57,18 @@ func (s *Server) ServeMetrics(w http.ResponseWriter, _ *http.Request) {
 	if ca != nil {
 		write("tabraft_ca_expiry_timestamp_seconds", "When the certificate of its CA expires.", ca.NotAfter.Unix())
 	}
-	if len(st.Progress) > 0 {
-		fmt.Fprint(&out, "# HELP tabraft_silent_seconds How long the leader has heard nothing from a server.\n",
-			"# TYPE tabraft_silent_seconds gauge\n")
+	writeEach := func(name, help string, value func(raft.ProgressStatus) any) {
+		if isUp && len(st.Progress) > 0 {
+			fmt.Fprintf(&out, "# HELP %s %s\n# TYPE %[1]s gauge\n", name, help)
+			for _, p := range st.Progress {
+				fmt.Fprintf(&out, "%s{server=\"%d\"} %v\n", name, p.ID, value(p))
+			}
+		}
 	}
-	for _, p := range st.Progress {
-		silent := max(0, st.Now-p.LastHeard).Round(time.Millisecond)
-		fmt.Fprintf(&out, "tabraft_silent_seconds{server=\"%d\"} %v\n", p.ID, silent.Seconds())
-	}
+	writeEach("tabraft_silent_seconds", "How long the leader has heard nothing from a server.",
+		func(p raft.ProgressStatus) any { return silenceOf(st, p).Seconds() })
+	writeEach("tabraft_lag_entries", "Committed entries that a server has not acknowledged to the leader.",
+		func(p raft.ProgressStatus) any { return lagOf(st, p) })
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
 	_, _ = fmt.Fprint(w, out.String()) // an error means that the client has gone
 }

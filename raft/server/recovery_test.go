@@ -163,7 +163,7 @@ func TestEmptyServerWithJoinSaysWhatItWaitsFor(t *testing.T) {
 	m := newMembers(t, 3)[0]
 	m.cfg.Join = true
 	start(m)
-	m.awaitLog(`leave out Join to start or restore one" waiting="[2 3]"`)
+	m.awaitLog(`leave out Join to start or restore one" id=1 waiting="[2 3]"`)
 	if m.metric("tabraft_recovering") != "1" {
 		t.Error("the metric shows a healthy server")
 	}

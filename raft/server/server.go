@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"tabraft/raft"
 	"tabraft/raft/internal/environment"
 	"tabraft/raft/internal/workdir"
 	"tabraft/raft/node"
@@ -23,11 +24,13 @@ import (
 type Server struct {
 	*node.Node
 	dir          string
+	addresses    map[raft.ID]string
 	machine      node.StateMachine
 	network      *tlsnet.Transport
 	certificates certificates
 	log          node.Logger
 	changes      leaderChanges
+	tenure       atomic.Pointer[tenure]
 	differing    atomic.Uint64 // counts the events of the kind node.EventResultsDiffer
 	closing      sync.Mutex
 	close        []func() error // Close calls these in reverse order, after the node has stopped
@@ -57,13 +60,15 @@ func startIn(cfg Config, env environment.Environment) (_ *Server, err error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.Default()
 	}
+	cfg.Logger = withID(cfg.Logger, cfg.ID)
 	if err := workdir.Resolve(&cfg.Dir, &cfg.Certificate, &cfg.Key, &cfg.Authority); err != nil {
 		return nil, fmt.Errorf("starting server %d: %w", cfg.ID, err)
 	}
 	s := &Server{
 		dir: cfg.Dir, machine: cfg.Machine, certificates: certificates{config: cfg.tlsConfig}, log: cfg.Logger,
-		changes: make(leaderChanges, maxLeaderChanges),
+		addresses: cfg.addresses(), changes: make(leaderChanges, maxLeaderChanges),
 	}
+	s.beginTenure(false)
 	defer func() {
 		if errors.Is(err, wal.ErrCorrupt) {
 			err = fmt.Errorf("%w. Move %s away and start again with Join: the server then recovers from the others. "+

@@ -3,11 +3,14 @@ package server
 import (
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"runtime"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 
+	"tabraft/raft/node"
 	"tabraft/raft/server/internal/fixture"
 	"tabraft/raft/testkit/tier"
 )
@@ -55,7 +58,7 @@ func TestStoppedServerReportsNoLeader(t *testing.T) {
 	tier.Long(t)
 	m := startMembers(t, 1)[0]
 	m.Stop()
-	for _, name := range []string{"tabraft_up", "tabraft_leader", "tabraft_has_leader"} {
+	for _, name := range []string{"tabraft_up", "tabraft_leader", "tabraft_has_leader", "tabraft_leader_id"} {
 		if value := m.metric(name); value != "0" {
 			t.Errorf("%s is %s", name, value)
 		}
@@ -90,4 +93,19 @@ func TestApplyThatIsNotDeterministicIsLoggedAndCounted(t *testing.T) {
 		return follower.metric("tabraft_differing_results_total") != "0"
 	})
 	follower.awaitLog("different results for one command")
+}
+
+func TestEachLogLineNamesItsServer(t *testing.T) {
+	tier.Long(t)
+	all := newMembers(t, 2)
+	all[1].cfg.Logger = struct{ node.Logger }{all[1].cfg.Logger} // any logger other than slog's
+	start(all...)
+	all[0].write("green")
+	stop(all...)
+	for _, m := range all {
+		lines := m.out.String()
+		if named := strings.Count(lines, fmt.Sprint(" id=", m.cfg.ID)); named == 0 || named != strings.Count(lines, "\n") {
+			t.Errorf("%d lines name server %d", named, m.cfg.ID)
+		}
+	}
 }

@@ -104,6 +104,7 @@ func main() {
 // serveOperators serves the routes that clients must not reach.
 func serveOperators(s *server.Server, address string) {
 	routes := http.NewServeMux()
+	routes.HandleFunc("GET /status", s.ServeStatus)
 	routes.HandleFunc("GET /backup", s.ServeBackup)
 	routes.HandleFunc("DELETE /servers/{id}", func(w http.ResponseWriter, r *http.Request) {
 		member, err := strconv.ParseUint(r.PathValue("id"), 10, 64)

@@ -73,6 +73,18 @@ func (m *manual) next(words string) string {
 	return line
 }
 
+// take returns the first command that contains the given words, out of turn.
+func (m *manual) take(words string) string {
+	m.t.Helper()
+	i := slices.IndexFunc(m.commands, func(line string) bool { return strings.Contains(line, words) })
+	if i < 0 {
+		m.t.Fatalf("no command of the manual has %q: %q", words, m.commands)
+	}
+	line := m.commands[i]
+	m.commands = slices.Delete(m.commands, i, i+1)
+	return line
+}
+
 func (m *manual) shell(line string) *exec.Cmd {
 	cmd := exec.Command("sh", "-c", m.local.Replace(line))
 	cmd.Dir, cmd.Stderr = m.dir, io.MultiWriter(m.t.Output(), m.log)
@@ -171,6 +183,9 @@ func (m *manual) checkOutput(page string) {
 	printed := number.ReplaceAllString(string(m.file("log")), "0")
 	for _, block := range strings.Split(doctest.Read(m.t, page), "```text\n")[1:] {
 		sample, _, _ := strings.Cut(block, "```")
+		if strings.Contains(sample, "ENTRIES BEHIND") {
+			continue // no log has the status, which TestManualShowsTheStatus compares
+		}
 		for line := range strings.Lines(sample) {
 			if !strings.Contains(printed, number.ReplaceAllString(line, "0")) {
 				m.t.Errorf("%s shows %q, which no command has printed", page, line)
@@ -276,6 +291,11 @@ func TestEveryCommandOfTheManual(t *testing.T) {
 	m.await(4, "/metrics", "\ntabraft_recovering 0\n")
 	m.await(1, "/metrics", "\ntabraft_voters 3\n")
 	m.survivesEachStop(fourth, 1, 2, 4)
+
+	// Section "Status".
+	if out := m.run(m.take("/status")); !strings.Contains(out, "ENTRIES BEHIND") {
+		t.Errorf("the status is\n%s", out)
+	}
 
 	// Section "Metrics".
 	var served []string

@@ -81,6 +81,7 @@ func respond(w http.ResponseWriter, ticket string, err error) {
 // serveOperators serves the routes that clients must not reach.
 func serveOperators(s *server.Server, address string) {
 	routes := http.NewServeMux()
+	routes.HandleFunc("GET /status", s.ServeStatus)
 	routes.HandleFunc("GET /backup", s.ServeBackup)
 	log.Fatal(http.ListenAndServe(address, routes))
 }

@@ -339,7 +339,7 @@ func TestServerThatIsRemovedBeforeItHearsALeaderStaysOut(t *testing.T) {
 		script(t, 3, func(c *cluster) {
 			leader, s := c.leader(), c.add(true)
 			c.start(s)
-			for s.Status().Cluster == 0 || !s.says(fmt.Sprint("connected [server ", uint64(leader.id))) {
+			for s.Status().Cluster == 0 || !s.says(fmt.Sprintf("connected [id %d server %d", s.id, leader.id)) {
 				time.Sleep(c.latency / 10)
 			}
 			c.network.block(leader.address, s.address)

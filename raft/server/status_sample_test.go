@@ -1,0 +1,28 @@
+package server
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/node"
+	"tabraft/raft/testkit/doctest"
+)
+
+func TestManualShowsTheStatus(t *testing.T) {
+	st := node.Status{Now: time.Hour, Status: raft.Status{
+		ID: 1, View: raft.View{Leader: 1, Term: 2, CommitIndex: 400},
+		Configuration: raft.Configuration{Voters: []raft.ID{1, 2, 3}},
+		Progress: []raft.ProgressStatus{
+			{ID: 2, Match: 401, LastHeard: time.Hour - 12*time.Millisecond},
+			{ID: 3, Match: 90, LastHeard: time.Hour - 64200*time.Millisecond},
+		},
+	}}
+	cfg := Config{Servers: []string{"one.example.org:7001", "two.example.org:7001", "three.example.org:7001"}}
+	var page strings.Builder
+	writeStatus(&page, st, cfg.addresses())
+	if page.String() != doctest.Find(t, "ENTRIES BEHIND") {
+		t.Errorf("the manual does not show\n%s", &page)
+	}
+}
