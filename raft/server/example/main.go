@@ -45,6 +45,7 @@ func main() {
 	servers := flag.String("servers", "localhost:7001,localhost:7002,localhost:7003", "the `addresses` of all servers")
 	clients := flag.String("http", "localhost:8001", "the `address` for clients")
 	operators := flag.String("admin", "", "the private `address` for operators (default localhost:9000 plus the id)")
+	authority := flag.String("ca", "", "the `file` with the certificate of your CA, unless all servers share cert.pem")
 	join := flag.Bool("join", false, "join the cluster of the others as a new server")
 	restore := flag.String("restore", "", "begin with the backup in this `file`")
 	majority := flag.Bool("majority", false, "start or restore a cluster without waiting for all servers")
@@ -64,7 +65,7 @@ func main() {
 	s, err := server.Start(server.Config{
 		ID: *id, Servers: strings.Split(*servers, ","), Join: *join, Restore: *restore,
 		BootstrapWithMajority: *majority, AssumeRollback: *copied, Dir: fmt.Sprintf("server-%d", *id),
-		Certificate: "cert.pem", Key: "key.pem", Machine: state,
+		Certificate: "cert.pem", Key: "key.pem", Authority: *authority, Machine: state,
 	})
 	if err != nil {
 		log.Fatal(err)

@@ -46,7 +46,8 @@ func readManual(t *testing.T) *manual {
 	root, addresses := doctest.Root(t), fixture.Addresses(t, 13)
 	m := &manual{t: t, dir: t.TempDir(), commands: doctest.Lines(t), clients: addresses[4:8], admins: addresses[9:],
 		running: map[int]*exec.Cmd{}}
-	pairs := []string{"HOST/tabraft@main", "'" + root + "'", "-host localhost", "-host 127.0.0.1"}
+	pairs := []string{"HOST/tabraft@main", "'" + root + "'", "-host localhost", "-host 127.0.0.1",
+		"DNS:one.example.org", "IP:127.0.0.1"}
 	for i, host := range []string{"one", "two", "three", "four"} {
 		pairs = append(pairs, host+".example.org:7001", addresses[i], host+".example.org", "127.0.0.1",
 			fmt.Sprint("localhost:", 7001+i), addresses[i], fmt.Sprint("localhost:", 8001+i), m.clients[i],
@@ -238,29 +239,37 @@ func TestEveryCommandOfTheManual(t *testing.T) {
 		m.start(first[id-1], id)
 		m.want("blue", "Mia", id)
 	}
+
+	// Section "Certificates", with a shared certificate.
+	before := m.file("cert.pem")
+	for _, words := range []string{"mkdir new", "# trust both", "# present the new one", "# trust only the new one"} {
+		m.run(m.take(words))
+		m.kill(3)
+		m.start(first[2], 3)
+		m.want("blue", "Mia", 3)
+	}
+	if bytes.Contains(m.file("cert.pem"), before) {
+		t.Error("the old certificate is still trusted")
+	}
 	m.kill(1, 2, 3)
 	m.run("rm -r server-*")
 
 	// Section "Run a Go cluster".
-	m.run(m.next("generate_cert.go"))
-	usual := m.next("./names -id 1 -servers")
+	m.run(m.next("-out ca.pem"))
+	issue := m.next("-CA ca.pem")
+	m.run(issue)
+	usual := m.next("./names -id 1 -ca ca.pem -servers")
 	m.start(usual, 1, 2)
 	m.await(1, "/metrics", "\ntabraft_recovering 1\n")
 	m.start(usual, 3)
 	m.claim(1, "blue", "Mia")
 	m.want("blue", "Mia", 1, 2, 3)
 
-	// Section "Certificates".
-	before := m.file("cert.pem")
-	for _, words := range []string{"mkdir new", "# trust both", "# present the new one", "# trust only the new one"} {
-		m.run(m.next(words))
-		m.kill(3)
-		m.start(usual, 3)
-		m.want("blue", "Mia", 3)
-	}
-	if bytes.Contains(m.file("cert.pem"), before) {
-		t.Error("the old certificate is still trusted")
-	}
+	// Section "Certificates", with a CA.
+	m.run(issue)
+	m.kill(3)
+	m.start(usual, 3)
+	m.want("blue", "Mia", 3)
 
 	// Section "Recover from data loss".
 	m.kill(2)
