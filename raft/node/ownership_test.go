@@ -77,7 +77,7 @@ func erase(v reflect.Value) {
 
 func TestCallerMayReuseItsCommand(t *testing.T) {
 	withEachExecutor(t, func(t *testing.T, c *workerCluster) {
-		var want []string
+		var want, abandoned []string
 		buffer := make([]byte, 0, 64)
 		next := func() []byte {
 			want = append(want, fmt.Sprintf("command %03d", len(want)))
@@ -88,11 +88,17 @@ func TestCallerMayReuseItsCommand(t *testing.T) {
 			for timeout := linkDelay / 4; timeout < time.Second; timeout *= 2 {
 				s.ProposeFunc(next(), 0, func(Result, error) {})
 				ctx, cancel := context.WithTimeout(t.Context(), timeout)
-				_, _ = s.Propose(ctx, next())
+				if _, err := s.Propose(ctx, next()); err != nil {
+					abandoned = append(abandoned, want[len(want)-1])
+				}
 				cancel()
 			}
 		}
-		if got := c.awaitAgreement(); !slices.Equal(got, want) {
+		got := c.awaitAgreement()
+		wasDropped := func(command string) bool {
+			return slices.Contains(abandoned, command) && !slices.Contains(got, command)
+		}
+		if want = slices.DeleteFunc(want, wasDropped); !slices.Equal(got, want) {
 			t.Errorf("applied %q, want %q", got, want)
 		}
 	})

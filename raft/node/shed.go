@@ -13,8 +13,9 @@ import (
 // a burst that enters the log would keep the state machine busy long after its end. Propose therefore refuses a command
 // if the commands ahead of it will take most of the time until its context's deadline.
 //
-// apply_cost.go estimates that time. It counts only time in which commands were applied, so a restore, an election or
-// an idle period does not raise it.
+// apply_cost.go estimates that time for the state machine. It counts only time in which commands were applied, so a
+// restore, an election or an idle period does not raise it. It knows the cost before an overload begins, and covers the
+// commands of other servers. pipeline.go covers the disks and the network, whose capacity shows only under overload.
 
 // The expected wait may be usableQuarters of the time until a deadline. The rest is for the commit, for jitter, and for
 // the commands that other servers have accepted at the same moment.
@@ -44,34 +45,57 @@ func (w *worker) publishDemand() {
 	w.demand.committed.Store(int64(w.committed) - int64(max(w.n.applied, w.restoredTo, w.resumedAt)))
 }
 
-// accept counts a command as pending, or returns the reason why it must not enter the log. A command with nothing ahead
-// of it is always accepted, so an outdated estimate is soon corrected.
-func (w *worker) accept(ctx context.Context) error {
-	d := &w.demand
-	pending := d.pending.Add(1)
-	deadline, has := ctx.Deadline()
-	if !has {
-		return nil
+// accept counts a command of the given size as pending, or returns the reason why it must not enter the log. A command
+// with nothing ahead of it is always accepted, so an outdated estimate is soon corrected.
+func (w *worker) accept(ctx context.Context, size int) (admission, error) {
+	a := admission{bytes: appliedOverhead + size}
+	pending := w.demand.pending.Add(1)
+	var err error
+	if deadline, has := ctx.Deadline(); has {
+		a.allowed = time.Until(deadline)
+		err = w.checkApplyTime(pending, a.allowed)
 	}
+	if err == nil {
+		err = w.pipeline.enter(&a)
+	}
+	if err != nil {
+		w.countOutcome(err)
+	}
+	return a, err
+}
+
+// checkApplyTime returns an error if the state machine would need most of the time that is left for a command.
+func (w *worker) checkApplyTime(pending int64, left time.Duration) error {
+	d := &w.demand
 	commands := d.committed.Load() + max(1, pending-d.own.Load()) // includes this one
 	w.mu.Lock()
 	wait := w.cost.timeFor(int(commands))
 	w.mu.Unlock()
-	var err error
-	switch left := time.Until(deadline); {
+	switch {
 	case left <= 0:
-		err = context.DeadlineExceeded
+		return context.DeadlineExceeded
 	case commands > 1 && wait > left/4*usableQuarters:
-		err = errTooLate
-	default:
-		return nil
+		return errTooLate
 	}
-	w.finished(err)
-	return err
+	return nil
 }
 
-// finished is called once for each pending command, with its error.
-func (w *worker) finished(err error) {
+// timedOut is called when an accepted command has missed its deadline. If most commands wait for the state machine,
+// that is no sign of a slow disk or network.
+func (w *worker) timedOut(a admission) {
+	committed := w.demand.own.Load()
+	if uncommitted := w.demand.pending.Load() - committed; uncommitted > committed {
+		w.pipeline.noteTimeout(a)
+	}
+}
+
+// finished is called once for each accepted command, with its error.
+func (w *worker) finished(a admission, err error) {
+	w.pipeline.leave(a, err == nil)
+	w.countOutcome(err)
+}
+
+func (w *worker) countOutcome(err error) {
 	w.demand.pending.Add(-1)
 	if err != nil && errors.Is(err, ErrOverloaded) {
 		w.n.refused.Add(1)

@@ -1,10 +1,12 @@
 package main
 
-// scripted_overload.go: the mutants of the checks that protect a slow state machine.
+// scripted_overload.go: the mutants of the checks that protect an overloaded server.
 
 const (
 	applyCost = "node/apply_cost.go"
 	logged    = "node/internal/proposal/logged.go"
+	pipeline  = "node/pipeline.go"
+	submit    = "node/internal/proposal/submit.go"
 	shed      = "node/shed.go"
 )
 
@@ -20,6 +22,19 @@ var overloadMutants = []script{
 	}},
 	{"node.TestOneLongApplyCausesNoRefusal", []patch{
 		{"the longest call counts", applyCost, "sum += min(d, limit)", "sum += d + 0*limit"},
+	}},
+	{"node.TestOverloadKeepsHalfOfTheBestRateAtAnyBottleneck", []patch{
+		{"a slow pipeline refuses nothing", pipeline, "if a.at < p.congestedUntil &&", "if false &&"},
+		{"congestion ends although commands queue", pipeline, "hasQueued && now <", "hasQueued && false && now <"},
+	}},
+	{"node.TestLongLatencyIsNotTakenForOverload", []patch{
+		{"a longer latency counts as a queue", pipeline, "if a.alone || p.latency", "if p.latency"},
+	}},
+	{"node.TestPendingCommandsAreLimitedByBytes", []patch{
+		{"pending bytes without limit", pipeline, "case p.pending+a.bytes > maxPendingBytes:", "case false:"},
+	}},
+	{"node.TestUnsentCommandIsDroppedWhenItsCallerLeaves", []patch{
+		{"an abandoned command is sent", submit, "case p.sent == 0 && isClosed(p.Gone):", "case false:"},
 	}},
 	{"node.TestSlowLeaderGetsEachCommandOnce", []patch{
 		{"a committed command is sent again", logged, "p.executed = index", ""},
