@@ -32,15 +32,15 @@ func benchDatabase(s *session) error {
 	if err != nil {
 		return err
 	}
-	rates, err := s.measureCommits([]string{program, rival}, true)
+	cases := smallWrites("server/database")
+	rates, err := s.measureServers([]string{program, rival}, setting{database: true}, cases)
 	if err != nil {
 		return err
 	}
 	rows := [][]string{{"median (range)", ours.name, theirServer.name}}
 	for i, of := range rates {
-		name := fmt.Sprint("server/database/", inFlight[i])
-		s.speeds = append(s.speeds, speed{name: name, rival: theirServer.name, ours: of[0], theirs: of[1]})
-		rows = append(rows, rateRow(name, of))
+		s.speeds = append(s.speeds, speed{name: cases[i].name, rival: theirServer.name, ours: of[0], theirs: of[1]})
+		rows = append(rows, cases[i].row(of))
 	}
 	table("The same with the state in bbolt, and one transaction per batch.", rows)
 	if runtime.GOOS != "linux" {
@@ -52,7 +52,7 @@ func benchDatabase(s *session) error {
 // measureRestarts kills a follower, and prints how much it reads from its start until it has applied a new command.
 // That does not include the few pages that bbolt reaches through its memory map.
 func (s *session) measureRestarts(program string) error {
-	c := s.startCluster(program, true)
+	c := s.startCluster(program, setting{database: true})
 	c.leader.request(replica.Request{Op: replica.Fill, Keys: largeValues, Bytes: largeValue})
 	rows := [][]string{{"overwritten", "read", "of the state"}}
 	for i := 1; i <= restarts && c.err == nil; i++ {

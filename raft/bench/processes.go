@@ -31,25 +31,37 @@ type process struct {
 	cluster *processCluster
 }
 
+// setting describes the servers of a cluster.
+type setting struct {
+	database  bool          // see replica.Config
+	roundTrip time.Duration // added between any two servers
+}
+
 // processCluster is a cluster with one process per server. It records its first error, and all later requests return a
 // zero Result.
 type processCluster struct {
 	program, dir string
-	database     bool // see replica.Config
-	addresses    []string
-	servers      []*process
-	leader       *process
-	err          error
+	setting
+	addresses []string
+	// With a round trip, addresses are those of proxies, and the servers listen behind them.
+	proxies []net.Listener
+	behind  map[int]string // by id
+	servers []*process
+	leader  *process
+	err     error
 }
 
 // startCluster starts three servers, and waits until one leads.
-func (s *session) startCluster(program string, database bool) *processCluster {
-	c := &processCluster{program: program, database: database}
+func (s *session) startCluster(program string, set setting) *processCluster {
+	c := &processCluster{program: program, setting: set, behind: map[int]string{}}
 	if c.dir, c.err = os.MkdirTemp(s.dir, "cluster-"); c.err == nil {
 		c.err = writeCertificate(c.dir)
 	}
 	for range 3 {
 		c.addAddress()
+	}
+	if set.roundTrip > 0 {
+		c.addProxies()
 	}
 	for id := 1; id <= 3; id++ {
 		p := c.launch(id)
@@ -86,10 +98,25 @@ func (c *processCluster) addAddress() {
 	}
 }
 
+// addProxies puts a proxy before each address.
+func (c *processCluster) addProxies() {
+	for i, address := range c.addresses {
+		proxy, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			c.fail(err)
+			return
+		}
+		c.proxies = append(c.proxies, proxy)
+		c.behind[i+1], c.addresses[i] = address, proxy.Addr().String()
+		go serveDelayed(proxy, address, c.roundTrip)
+	}
+}
+
 // launch starts a process, whose server waits for replica.Start.
 func (c *processCluster) launch(id int) *process {
 	p := &process{cluster: c, cmd: exec.Command(c.program), config: replica.Config{
-		ID: id, Servers: c.addresses, Dir: filepath.Join(c.dir, fmt.Sprint(id)), Database: c.database,
+		ID: id, Servers: c.addresses, Listen: c.behind[id],
+		Dir: filepath.Join(c.dir, fmt.Sprint(id)), Database: c.database,
 		Certificate: filepath.Join(c.dir, "cert.pem"), Key: filepath.Join(c.dir, "key.pem"),
 	}}
 	p.cmd.Stderr = os.Stderr
@@ -140,6 +167,9 @@ func (c *processCluster) close() error {
 			p.cmd.Process.Kill()
 			p.cmd.Wait()
 		}
+	}
+	for _, proxy := range c.proxies {
+		proxy.Close()
 	}
 	return errors.Join(c.err, os.RemoveAll(c.dir))
 }

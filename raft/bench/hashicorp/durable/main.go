@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -71,20 +72,33 @@ func open(cfg replica.Config, state *replica.State) (replica.Server, error) {
 		fsm = databaseMachine{db}
 	}
 	r, err := raft.NewRaft(settings, fsm, cache, log, snapshots, transport)
-	return contender{r}, err
+	return contender{r, cfg.Listen != ""}, err
 }
 
 func serverID(id int) raft.ServerID { return raft.ServerID(fmt.Sprint(id)) }
 
-type contender struct{ raft *raft.Raft }
+type contender struct {
+	raft      *raft.Raft
+	isDistant bool
+}
 
 func (c contender) Propose(command []byte) error { return c.raft.Apply(command, 0).Error() }
 func (c contender) Leads() bool                  { return c.raft.State() == raft.Leader }
 
+// Read uses VerifyLeader on loopback, where that is the faster way. Over a distance it uses Barrier, which goes through
+// the log. VerifyLeader then returns in less than a round trip, so it must count heartbeats from before the call.
+func (c contender) Read() error {
+	if c.isDistant {
+		return c.raft.Barrier(0).Error()
+	}
+	return c.raft.VerifyLeader().Error()
+}
+
 // streamLayer is a raft.StreamLayer with mutual TLS.
 type streamLayer struct {
 	net.Listener
-	tls *tls.Config
+	tls    *tls.Config
+	public net.Addr
 }
 
 func listen(cfg replica.Config) (*streamLayer, error) {
@@ -96,9 +110,16 @@ func listen(cfg replica.Config) (*streamLayer, error) {
 	pool.AddCert(pair.Leaf)
 	secure := &tls.Config{Certificates: []tls.Certificate{pair}, RootCAs: pool, ClientCAs: pool,
 		ClientAuth: tls.RequireAndVerifyClientCert, MinVersion: tls.VersionTLS13}
-	listener, err := tls.Listen("tcp", cfg.Servers[cfg.ID-1], secure)
-	return &streamLayer{listener, secure}, err
+	public, err := net.ResolveTCPAddr("tcp", cfg.Servers[cfg.ID-1])
+	if err != nil {
+		return nil, err
+	}
+	listener, err := tls.Listen("tcp", cmp.Or(cfg.Listen, public.String()), secure)
+	return &streamLayer{listener, secure, public}, err
 }
+
+// Addr returns the address at which the other servers reach this one.
+func (l *streamLayer) Addr() net.Addr { return l.public }
 
 func (l *streamLayer) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	return tls.DialWithDialer(&net.Dialer{Timeout: timeout}, "tcp", string(address), l.tls)

@@ -11,8 +11,10 @@ import (
 	"fmt"
 	"io"
 	"math"
+	mathrand "math/rand/v2"
 	"os"
 	"runtime/debug"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -22,6 +24,8 @@ import (
 type Server interface {
 	// Propose returns when the command is committed and applied.
 	Propose(command []byte) error
+	// Read returns when the leader may serve a linearizable read.
+	Read() error
 	// Leads reports whether the server is the leader.
 	Leads() bool
 }
@@ -33,6 +37,8 @@ type Config struct {
 	Dir, Certificate, Key string
 	// Database is set if the server is to keep its state in a database.
 	Database bool
+	// Listen is set if the address in Servers is that of a proxy, which delays the traffic to Listen.
+	Listen string
 }
 
 // Op is the operation that a Request asks for.
@@ -41,7 +47,8 @@ type Op string
 const (
 	Start  Op = "start"  // start the server of Config
 	Status Op = "status" // only report the server's state
-	Load   Op = "load"   // Clients propose commands of 100 bytes for Millis
+	Load   Op = "load"   // Clients propose commands with values of Bytes for Millis
+	Read   Op = "read"   // Clients read for Millis
 	Fill   Op = "fill"   // set the first Keys keys to values of Bytes
 	Await  Op = "await"  // wait until the state's size is Bytes and its checksum is Sum
 )
@@ -51,27 +58,27 @@ type Request struct {
 	Op              Op
 	Config          Config
 	Clients, Millis int
-	Keys            int
-	Bytes           int64
-	Sum             uint32
+	// Pause is the longest random pause of a client before each call.
+	Pause time.Duration
+	Keys  int
+	Bytes int64
+	Sum   uint32
 }
 
 // Result answers a Request.
 type Result struct {
 	Error string
-	// Took is the duration of the request, and Commits counts its commands.
-	Took    time.Duration
-	Commits int64
-	Leads   bool
-	Bytes   int64
-	Sum     uint32
+	// Took is the duration of the request, Calls counts its commands or reads, and Median is their median duration,
+	// which is measured only with a Pause.
+	Took, Median time.Duration
+	Calls        int64
+	Leads        bool
+	Bytes        int64
+	Sum          uint32
 }
 
-const (
-	// keys is how many keys the commands overwrite.
-	keys      = 1024
-	valueSize = 100
-)
+// keys is how many keys the commands overwrite.
+const keys = 1024
 
 type program struct {
 	open   func(Config, *State) (Server, error)
@@ -116,8 +123,11 @@ func (p *program) run(req Request, res *Result) (err error) {
 		p.server, err = p.open(req.Config, &p.state)
 	case Status:
 	case Load:
-		end := time.Now().Add(time.Duration(req.Millis) * time.Millisecond)
-		res.Commits, err = p.load(req.Clients, end)
+		value := make([]byte, req.Bytes)
+		rand.Read(value)
+		err = runClients(req, res, func(n int64) error { return p.server.Propose(numberedCommand(n, value)) })
+	case Read:
+		err = runClients(req, res, func(int64) error { return p.server.Read() })
 	case Fill:
 		err = p.fill(req.Keys, req.Bytes)
 	case Await:
@@ -130,25 +140,40 @@ func (p *program) run(req Request, res *Result) (err error) {
 	return err
 }
 
-// load runs concurrent clients until the time end, and returns the number of their commands.
-func (p *program) load(clients int, end time.Time) (int64, error) {
-	var commands atomic.Int64
+// numberedCommand returns the nth command of a load.
+func numberedCommand(n int64, value []byte) []byte {
+	command := append(binary.BigEndian.AppendUint32(make([]byte, 0, 4+len(value)), uint32(n%keys)), value...)
+	binary.BigEndian.PutUint64(command[4:], uint64(n))
+	return command
+}
+
+// runClients makes numbered calls from concurrent clients, until the time of the request is over.
+func runClients(req Request, res *Result, call func(n int64) error) error {
+	var calls atomic.Int64
 	var all sync.WaitGroup
-	errs := make([]error, clients)
-	value := make([]byte, valueSize)
-	rand.Read(value)
-	for i := range clients {
+	errs, durations := make([]error, req.Clients), make([][]time.Duration, req.Clients)
+	end := time.Now().Add(time.Duration(req.Millis) * time.Millisecond)
+	for i := range req.Clients {
 		all.Go(func() {
 			for errs[i] == nil && time.Now().Before(end) {
-				n := commands.Add(1) - 1
-				command := append(binary.BigEndian.AppendUint32(make([]byte, 0, 4+valueSize), uint32(n%keys)), value...)
-				binary.BigEndian.PutUint64(command[4:], uint64(n))
-				errs[i] = p.server.Propose(command)
+				n := calls.Add(1) - 1
+				if req.Pause == 0 {
+					errs[i] = call(n)
+					continue
+				}
+				time.Sleep(mathrand.N(req.Pause))
+				began := time.Now()
+				errs[i] = call(n)
+				durations[i] = append(durations[i], time.Since(began))
 			}
 		})
 	}
 	all.Wait()
-	return commands.Load(), cmp.Or(errs...)
+	res.Calls = calls.Load()
+	if sorted := slices.Sorted(slices.Values(slices.Concat(durations...))); len(sorted) > 0 {
+		res.Median = sorted[len(sorted)/2]
+	}
+	return cmp.Or(errs...)
 }
 
 // fill sets the first keys to random values of the given size.

@@ -20,7 +20,7 @@ func main() {
 			return nil, err
 		}
 		s, err := server.Start(server.Config{
-			ID: uint64(cfg.ID), Servers: cfg.Servers, Dir: cfg.Dir,
+			ID: uint64(cfg.ID), Servers: cfg.Servers, Listen: cfg.Listen, Dir: cfg.Dir,
 			Certificate: cfg.Certificate, Key: cfg.Key, Machine: machine{db}, Logger: node.NoLog{},
 		})
 		return contender{s}, err
@@ -34,6 +34,7 @@ func (c contender) Propose(command []byte) error {
 	return err
 }
 
+func (c contender) Read() error { return c.server.View(func() {}) }
 func (c contender) Leads() bool { return c.server.Status().Role == raft.Leader }
 
 // machine is a node.DiskMachine and a node.Streamer.

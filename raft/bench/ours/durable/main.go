@@ -15,7 +15,7 @@ import (
 func main() {
 	replica.Serve(func(cfg replica.Config, state *replica.State) (replica.Server, error) {
 		s, err := server.Start(server.Config{
-			ID: uint64(cfg.ID), Servers: cfg.Servers, Dir: cfg.Dir,
+			ID: uint64(cfg.ID), Servers: cfg.Servers, Listen: cfg.Listen, Dir: cfg.Dir,
 			Certificate: cfg.Certificate, Key: cfg.Key, Machine: machine{state}, Logger: node.NoLog{},
 		})
 		return contender{s}, err
@@ -29,6 +29,7 @@ func (c contender) Propose(command []byte) error {
 	return err
 }
 
+func (c contender) Read() error { return c.server.View(func() {}) }
 func (c contender) Leads() bool { return c.server.Status().Role == raft.Leader }
 
 // machine is a node.Streamer.
