@@ -133,7 +133,7 @@ func (p *Page) openRoom() (*disk.Disk, Config, error) {
 		Room: room, Signal: p.Signal, Page: p.Base, Guest: !known.Made || known.Class, Name: name,
 		Kind: signaling.KindTab, Clock: browser.NewClock(),
 		Broadcaster: mesh.Browser{}, NoWebRTC: !mesh.HasWebRTC(), Settings: p.Settings, Logger: browser.Log{},
-		Offline: isOffline, Device: device, IsUnderTest: isTestBrowser(),
+		Offline: isOffline, Device: device, IsUnderTest: isTestBrowser(), HostWhenShared: known.HostWhenShared,
 	}, err
 }
 

@@ -39,6 +39,7 @@ func (p *Page) chooseRoom(d *disk.Disk) (room client.Room, known disk.Room, err 
 	room = p.newRoom()
 	fresh := disk.Room{ID: room.ID(), Link: room.Fragment(), Made: true, Used: disk.Now()}
 	fresh.Class = link.Field("new") == "class"
+	fresh.HostWhenShared = p.Quorum == "" && !p.ExtrasAtStart
 	if link.Has("new") {
 		_, err = d.PutRoom(fresh)
 		return room, fresh, err

@@ -50,7 +50,7 @@ func TestJoinOnBroker(t *testing.T) {
 	c.waitCluster(1, first)
 	_, room, _ := strings.Cut(first.state().Room.Link, "#")
 	second := join(room)
-	c.waitCluster(2, first, second)
+	waitQuorum(t, 1, first, second)
 	c.put(second, "colour", "green")
 	c.waitAcked(first, second)
 }

@@ -31,8 +31,9 @@
 // a transaction blocks its whole database, which would otherwise stall the other tabs. Older versions kept all records
 // in the shared database: see records.migrate.
 //
-// Any change to these stores or their values needs a new schema version, and a migration that preserves the data of
-// every released version: see upgrade. A page that is older than the data leaves it untouched.
+// A change to these stores or their values needs a new schema version, and a migration that preserves the data of every
+// released version: see upgrade. A page that is older than the data leaves it untouched. Only a new field needs none,
+// if its zero value means what older pages do, because those drop the field when they write the value.
 //
 // IDs are 16 hex digits. An archived server is never started automatically, and is deleted after a week.
 //

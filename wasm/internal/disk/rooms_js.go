@@ -20,6 +20,8 @@ type Room struct {
 	Made bool `json:"made"`
 	// Class is set if the room was created for a class, so that it is not this browser's default room.
 	Class bool `json:"class"`
+	// HostWhenShared is set if join() has created the room without the option quorum.
+	HostWhenShared bool `json:"hostWhenShared"`
 	// Bootstrapper is the server that bootstraps the cluster: see Disk.Bootstraps.
 	Bootstrapper raft.ID `json:"founder"`
 	// Used is when the user last opened the room, in Unix milliseconds.

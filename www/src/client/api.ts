@@ -667,12 +667,13 @@ export interface Options {
    */
   signal?: string | undefined;
   /**
-   * Who votes. "fixed", the default, gives every tab a vote, up to five, so a room stops when half of them have gone.
+   * Who votes. "fixed" gives every tab a vote, up to five, so a room stops when half of them have gone.
    * With "dynamic", an odd number of the devices that are present vote, and the room continues as guests leave one
    * after another. With "host", only the device that created the room votes: the room pauses while it is away, and
    * always resumes when it returns. With one voter, a write is acknowledged when only that device has it.
    *
-   * The room keeps the value that its creator's browser passed last. Other browsers follow the room.
+   * The room keeps the value that its creator's browser passed last. Other browsers follow the room. A room that is
+   * created without it is "fixed" until a second device connects, and "host" from then on.
    */
   quorum?: "fixed" | "dynamic" | "host" | undefined;
   /** The name under which this browser stores the servers and rooms. The default is "tabraft". */
