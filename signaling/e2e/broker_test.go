@@ -84,8 +84,9 @@ func TestRoomsOnBrokers(t *testing.T) {
 // Two peers share a room without a tabraft signaling server.
 func TestPeersOnBroker(t *testing.T) {
 	address, dir := mochi(t), t.TempDir()
-	peer := func(name, room string) (*process, io.Writer) {
-		cmd := exec.Command(program(t), "peer", "-room", room, "-signal", address, "-data", dir+"/"+name, "-calls", "-loopback")
+	peer := func(name, room string, flags ...string) (*process, io.Writer) {
+		args := []string{"peer", "-room", room, "-signal", address, "-data", dir + "/" + name, "-calls", "-loopback"}
+		cmd := exec.Command(program(t), append(args, flags...)...)
 		calls, err := cmd.StdinPipe()
 		if err != nil {
 			t.Fatal(err)
@@ -102,7 +103,7 @@ func TestPeersOnBroker(t *testing.T) {
 		})
 		return found
 	}
-	one, atOne := peer("one", "http://localhost/#new")
+	one, atOne := peer("one", "http://localhost/#new", "-quorum", "fixed")
 	two, atTwo := peer("two", says(one, `http://\S+key=\S+`))
 	says(two, "2 of 2 servers alive")
 	fmt.Fprintln(atOne, `["put", "colour", "green"]`)

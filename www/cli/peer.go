@@ -18,6 +18,7 @@ import (
 	"tabraft/raft/input"
 	"tabraft/raft/lab/harness/shell"
 	"tabraft/raft/node"
+	"tabraft/raft/node/wal"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
 	"tabraft/wasm/tab"
@@ -69,8 +70,8 @@ func peer(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	flags.BoolVar(&o.verbose, "v", false, "verbose logging")
 	calls := flags.Bool("calls", false, "use the key-value store: read calls such as [\"put\", \"color\", \"green\"] "+
 		"from standard input,\none per line, and answer on standard output; exit at the end of the input")
-	flags.StringVar(&o.quorum, "quorum", "", "with #new, the `kind` of quorum: fixed, which is the default, dynamic, "+
-		"or host,\nin which only this peer votes")
+	flags.StringVar(&o.quorum, "quorum", "", "with #new, the `kind` of quorum, which a new room needs: fixed, "+
+		"dynamic, or host,\nin which only this peer votes")
 	flags.BoolVar(&o.loopback, "loopback", false, "use only loopback addresses")
 	flags.BoolVar(&o.acceptLoss, "accept-loss", false, "if the log may have lost writes, continue as soon as a quorum "+
 		"is connected,\neven though writes that none of its servers has are lost")
@@ -181,6 +182,9 @@ func (o *peerOptions) complete() error {
 	} else if o.dir, err = filepath.Abs(o.dir); err != nil { // runPeer appends to it, so it must end with its own name
 		return fmt.Errorf("-data: %w", err)
 	}
+	if o.create && o.quorum == "" && !hasLog(o.dir) {
+		return errNoQuorumKind
+	}
 	if o.signal == "" {
 		if o.signal, err = client.SignalURL(base); err != nil {
 			return fmt.Errorf("-room: %w; or give -signal", err)
@@ -198,6 +202,23 @@ func (o *peerOptions) complete() error {
 		return fmt.Errorf("-signal should look like ws://HOST:PORT%s, not like %.80q", signaling.Path, o.signal)
 	}
 	return nil
+}
+
+// errNoQuorumKind asks for a choice that has no safe default: a fixed quorum lets the first visitor pause the room, and
+// a host would leave three peers with one voter.
+var errNoQuorumKind = errors.New("a new room needs -quorum: " +
+	"host if only this peer should vote, so that visitors can come and go; " +
+	"fixed if two more peers will join, so that any one of them can fail; " +
+	"or dynamic if the votes should move among the devices that are present")
+
+// hasLog reports whether a directory has a server's log. It is also true if that is unknown, because the server reports
+// the reason when it starts.
+func hasLog(dir string) bool {
+	store, _, err := wal.OpenReadOnly(dir)
+	if err == nil {
+		store.Close()
+	}
+	return !errors.Is(err, os.ErrNotExist)
 }
 
 // readLink reads an invite link from a file.

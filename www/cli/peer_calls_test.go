@@ -88,7 +88,7 @@ func TestPeerCalls(t *testing.T) {
 }
 
 func TestPeerFailsAtALineThatIsTooLong(t *testing.T) {
-	o := peerOptions{link: "http://127.0.0.1:1/#new", dir: t.TempDir(), loopback: true}
+	o := peerOptions{link: "http://127.0.0.1:1/#new", quorum: "fixed", dir: t.TempDir(), loopback: true}
 	must.Succeed(t, o.complete())
 	in := `["state"]` + "\n" + strings.Repeat(" ", maxCallLine) + `["state"]` + "\n"
 	var out strings.Builder
@@ -214,6 +214,9 @@ type program struct {
 func startCalls(t *testing.T, link, dir string) *program {
 	t.Helper()
 	o := peerOptions{link: link, dir: dir, loopback: true, calls: newPeerCalls(), settings: view.DefaultSettings}
+	if strings.HasSuffix(link, "#new") {
+		o.quorum = "fixed"
+	}
 	must.Succeed(t, o.complete())
 	in, stdin := io.Pipe()
 	stdout, out := io.Pipe()

@@ -63,6 +63,10 @@ func TestPeerCommandLine(t *testing.T) {
 		{[]string{"-room", link, "-signal", "ws://%"}, 2, "", "-signal should look like"},
 		{[]string{"-room", link, "-quorum", "host"}, 2, "", "-quorum needs -room ADDRESS/#new"},
 		{[]string{"-room", "http://127.0.0.1:1/#new", "-quorum", "all"}, 2, "", "-quorum: fixed, dynamic or host"},
+		{[]string{"-room", "http://127.0.0.1:1/#new"}, 2, "", "a new room needs -quorum: host if"},
+		{[]string{"-room", "http://127.0.0.1:1/#new", "-data", t.TempDir()}, 2, "", "a new room needs -quorum"},
+		{[]string{"-room", "http://127.0.0.1:1/#new", "-quorum", "fixed"}, 0, "others join by", ""},
+		{[]string{"-room", "http://127.0.0.1:1/#new"}, 0, "others join by", ""}, // the directory has a room now
 		{[]string{"-room", link, "-data", file}, 1, "", file},
 		{[]string{"-room", link, "-data", theirs}, 1, "", `belongs to a server of the room "` + other.Name + `": give another directory with -data`},
 		{[]string{"-room", "@" + file + "x"}, 2, "", noSuchFile},
