@@ -433,6 +433,11 @@ func (c *faultCell) checkAfterReload() {
 	servers, archives, err := d.Servers(c.room.ID())
 	d.Close()
 	must.Succeed(c.T, err)
+	if c.Operation == "deletion" && c.Fault == faultEnd && len(servers) == 0 {
+		if left := awaitJS(c.T, c.tools.Call("logs", c.Storage, c.InFiles)); left.Length() > 0 {
+			c.errorf("the room is deleted, but %s is left", left.Index(0))
+		}
+	}
 	wanted, members := slices.Concat(c.stored, c.acknowledged, c.heirKeys), 0
 	for _, server := range servers {
 		s := c.openTab(server.ID)

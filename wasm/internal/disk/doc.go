@@ -2,7 +2,7 @@
 // wal.Store). It builds only with GOOS=js.
 //
 // Read open_js.go and tx_js.go (the database), rooms_js.go and servers_js.go (the API), files_js.go and records_js.go
-// (the two log backends), then claims_js.go, locks_js.go, extras_js.go, newest_js.go and migrate_v2_js.go.
+// (the two log backends). Each of the other files begins with its subject.
 //
 // # One tab per server
 //

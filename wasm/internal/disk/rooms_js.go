@@ -2,10 +2,7 @@ package disk
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"slices"
-	"time"
 
 	"tabraft/raft"
 )
@@ -135,51 +132,4 @@ func (d *Disk) DeviceOr(fresh raft.ID) (raft.ID, error) {
 		return raft.None, fmt.Errorf("device id: %w", err)
 	}
 	return known[0].Device, nil
-}
-
-// DeleteRoom deletes a room and all its servers, including the archived ones. It fails with ErrTaken, and deletes
-// nothing, if a tab runs one of them.
-func (d *Disk) DeleteRoom(room string) error {
-	servers, err := d.retireRoom(room)
-	// A page that has just left may not have closed its files yet.
-	for end := time.Now().Add(reloadWait); errors.Is(err, ErrTaken) && time.Now().Before(end); {
-		time.Sleep(reloadPoll)
-		servers, err = d.retireRoom(room)
-	}
-	for _, s := range servers {
-		err = errors.Join(err, d.Delete(s.ID))
-	}
-	return err
-}
-
-// retireRoom atomically deletes a room's record, marks the room's servers as archived with an empty log, and returns
-// those servers. No tab starts them afterwards. If the caller fails to delete them, Disk.Servers does so later.
-func (d *Disk) retireRoom(room string) ([]Server, error) {
-	servers, err := d.allServers()
-	if err != nil {
-		return nil, err
-	}
-	servers = slices.DeleteFunc(servers, func(s Server) bool { return s.Room != room })
-	if d.claims != nil && d.claims.isAnyClaimed(servers) {
-		return nil, ErrTaken
-	}
-	for _, s := range servers {
-		store, err := d.Records(s.ID) // locks the server's files
-		if err != nil {
-			return nil, err
-		}
-		defer store.Close()
-	}
-	err = d.run([]any{storeRooms, storeServers}, func(t *tx) {
-		t.store(storeRooms).Call("delete", room)
-		for _, s := range servers {
-			t.requireUnchanged(s)
-			s.ChangedAt, s.ArchiveReason, s.LastIndex = max(Now(), s.ChangedAt+1), "deleted", 0
-			t.put(storeServers, s)
-		}
-	})
-	if err != nil {
-		return nil, err
-	}
-	return servers, nil
 }

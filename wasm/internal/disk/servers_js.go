@@ -41,6 +41,20 @@ type Server struct {
 	Extra bool `json:"extra"`
 }
 
+// isExpired reports whether the server is an archive that is due to be deleted.
+func (s Server) isExpired() bool {
+	age := time.Since(time.UnixMilli(int64(s.ChangedAt)))
+	switch {
+	case s.ArchiveReason == "":
+		return false
+	case s.ArchiveReason == deletedReason:
+		return true
+	case s.LastIndex == 0:
+		return age > draftRetention
+	}
+	return age > ArchiveRetention
+}
+
 // ownDatabaseMark follows the stored Room of a server that has its own database. It hides the server from older
 // versions, which would find no records and delete it.
 const ownDatabaseMark = "/own"
@@ -78,9 +92,8 @@ func (d *Disk) Servers(room string) (own, archived []Server, err error) {
 	}
 	slices.SortStableFunc(all, func(a, b Server) int { return cmp.Compare(b.ChangedAt, a.ChangedAt) })
 	for _, s := range all {
-		age := time.Since(time.UnixMilli(int64(s.ChangedAt)))
 		switch {
-		case s.ArchiveReason != "" && (age > ArchiveRetention || age > draftRetention && s.LastIndex == 0):
+		case s.isExpired():
 			if err := d.Delete(s.ID); err != nil {
 				browser.Log{}.Warn("delete an old server", "error", err)
 			}
@@ -260,16 +273,19 @@ func (d *Disk) Archive(id raft.ID) (wal.Store, error) {
 	return store, err
 }
 
-// Delete deletes a server and its records. No tab may be running the server.
-func (d *Disk) Delete(id raft.ID) error {
-	err := d.run([]any{storeServers, storeRecords}, func(t *tx) {
-		t.store(storeServers).Call("delete", id.String())
-		t.store(storeRecords).Call("delete", keysBelow(id, math.MaxInt))
-	})
-	if err == nil && d.claims == nil {
+// Delete deletes a server and its records. No tab may be running the server. The Server goes last, because without it
+// no tab would find what an interrupted call has left.
+func (d *Disk) Delete(id raft.ID) (err error) {
+	if d.claims == nil {
 		err = d.deleteFiles(id)
-	} else if err == nil {
+	} else {
 		err = deleteDatabase(d.databaseOf(id))
+	}
+	if err == nil {
+		err = d.run([]any{storeServers, storeRecords}, func(t *tx) {
+			t.store(storeServers).Call("delete", id.String())
+			t.store(storeRecords).Call("delete", keysBelow(id, math.MaxInt))
+		})
 	}
 	if err != nil {
 		return fmt.Errorf("delete server %v: %w", id, err)

@@ -38,6 +38,12 @@
       (await answer(request)).close();
     },
 
+    /** Resolves to the names of the files or databases that hold the servers' logs. */
+    async logs(name, inFiles) {
+      if (inFiles) return Array.fromAsync((await folderOf(name)).keys());
+      return (await indexedDB.databases()).map((database) => database.name).filter((own) => own.startsWith(`${name}/`));
+    },
+
     /** Deletes a storage, so that it does not use up the quota. */
     async remove(name, inFiles) {
       for (const database of await indexedDB.databases()) {

@@ -10,6 +10,7 @@ import {
 } from "./peer-connection";
 import type { Claim } from "./claims";
 import { runGo, type GoRuntime } from "../platform/go";
+import { deleteOrphans } from "./orphans";
 import { keepOutput } from "./output";
 import * as runs from "./incarnations";
 
@@ -42,6 +43,9 @@ const post = (message: Message | WorkerEvent) => (postMessage as (message: unkno
 /** How many lines of the program's output are kept, to explain its exit. */
 const maxOutputLines = 12;
 
+/** Keeps the search for orphans from delaying a page's first commit, in milliseconds. */
+const orphansDelay = 1000;
+
 const early: Message[] = [];
 let receive = (message: Message): void => {
   early.push(message);
@@ -60,6 +64,7 @@ async function run({ program, page, connects }: StartMessage): Promise<void> {
     tabraftClaim: (claim: Claim | null) => post({ claim }),
   });
   if (connects) provideConnections((request) => post({ request }));
+  await cleanUp(page);
   const go = new world.Go();
   const output = keepOutput(maxOutputLines, true);
   let code = 0;
@@ -77,4 +82,12 @@ async function run({ program, page, connects }: StartMessage): Promise<void> {
   await runGo(go, await WebAssembly.instantiate(program, go.importObject));
   receive = () => {};
   post({ ended: `exit code ${code}\n${output.lastWords().join("\n")}`.trim() });
+}
+
+/** Deletes the storage's orphans: before a deletion is answered, or soon after a page's own server has started. */
+async function cleanUp(page: { storage?: string; delete?: boolean; extra?: string }): Promise<void> {
+  const { storage } = page;
+  if (storage === undefined || page.extra) return;
+  if (page.delete) await deleteOrphans(storage);
+  else setTimeout(() => void deleteOrphans(storage), orphansDelay);
 }
