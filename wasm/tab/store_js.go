@@ -30,7 +30,7 @@ type browserStore struct {
 }
 
 // chooseRoom returns the room named by the page's fragment, and its stored record. #new creates a room, and #new=class
-// creates one for a class. Without a fragment it returns this browser's default room, creating it if necessary.
+// creates one for a class. Without a fragment it returns the application's default room, creating it if necessary.
 func (p *Page) chooseRoom(d *disk.Disk) (room client.Room, known disk.Room, err error) {
 	link := input.FindLink(p.Fragment, "room")
 	if len(p.Fragment) > 1 && !link.Has("new") {
@@ -39,7 +39,8 @@ func (p *Page) chooseRoom(d *disk.Disk) (room client.Room, known disk.Room, err 
 	room = p.newRoom()
 	fresh := disk.Room{ID: room.ID(), Link: room.Fragment(), Made: true, Used: disk.Now()}
 	fresh.Class = link.Field("new") == "class"
-	fresh.HostWhenShared = p.Quorum == "" && !p.ExtrasAtStart
+	fresh.Application, fresh.FirstPage = p.Application, p.ExtrasAtStart
+	fresh.HostWhenShared = p.Quorum == "" && !fresh.FirstPage
 	if link.Has("new") {
 		_, err = d.PutRoom(fresh)
 		return room, fresh, err
@@ -66,7 +67,7 @@ func (p *Page) invitedTo(d *disk.Disk) (room client.Room, known disk.Room, err e
 	if err != nil {
 		return room, known, err
 	}
-	record := disk.Room{ID: room.ID()}
+	record := disk.Room{ID: room.ID(), Application: p.Application}
 	if !p.Continues && !p.Hidden { // nobody may have asked for a hidden page, as when a timer has reloaded it
 		record.Used = disk.Now()
 	}

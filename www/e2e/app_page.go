@@ -71,7 +71,7 @@ func appWith(t *testing.T, script string) string {
 	page := pageWith(t, func() string {
 		return fmt.Sprintf(`import * as library from "tabraft"
 			const signal = %q, { room, key } = Object.fromEntries(new URLSearchParams(location.hash.slice(1)))
-			let cluster = await library.join({ signal, quorum: "dynamic", room, key })
+			let cluster = await library.join({ storage: "game", signal, quorum: "dynamic", room, key })
 			Object.assign(window, { library, current: () => cluster })
 			%s`, signaling.url, script)
 	})

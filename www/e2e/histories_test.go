@@ -67,7 +67,8 @@ func TestReactGuide(t *testing.T) {
 
 	// A link does not lead to a room that was deleted.
 	first.eval("tabraft.leave()", nil)
-	waitTrue(t, first, "the deletion", gatherTimeout, "deleteRoom(location.href).then(() => true, () => false)")
+	waitTrue(t, first, "the deletion", gatherTimeout,
+		`deleteRoom(location.href, { storage: "matches" }).then(() => true, () => false)`)
 	first.leaveBy(`location.href = "/about"`)
 	sees(first, alone)
 

@@ -37,8 +37,8 @@ func TestRoomsGuide(t *testing.T) {
 		fmt.Sprintf(`tabraft.state().role === "leader" && tabraft.state().device === %q`, device))
 	waitQuorum(t, 1, host, guest)
 	c.waitAcked(host, guest)
-	wantRejection(t, host, `library.join({ quorum: "host" })`, "invalid")
-	wantRejection(t, host, "library.deleteRoom(tabraft.state().room.link)", "taken")
+	wantRejection(t, host, `library.join({ storage: "game", quorum: "host" })`, "invalid")
+	wantRejection(t, host, `library.deleteRoom(tabraft.state().room.link, { storage: "game" })`, "taken")
 
 	// The host, which is the only voter, vanishes. The guest's page names the missing host, and the guest continues
 	// alone.
@@ -74,7 +74,7 @@ func TestRoomsGuide(t *testing.T) {
 		t.Error("the new room is the old one")
 	}
 	waitTrue(t, guest, "only the two files of the new room's server", gatherTimeout, `(async () => {
-		const folder = await (await navigator.storage.getDirectory()).getDirectoryHandle("tabraft")
+		const folder = await (await navigator.storage.getDirectory()).getDirectoryHandle("game")
 		const files = await Array.fromAsync(folder.keys())
 		return files.length === 2 || files
 	})()`)

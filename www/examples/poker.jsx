@@ -22,7 +22,7 @@ const report = ({ code, message }) => alert(code ? "That was not confirmed. Try 
 
 export function App() {
   return (
-    <RoomProvider invitation options={{ signal: "https://raft.example.org/", quorum: "dynamic" }}>
+    <RoomProvider invitation options={{ storage: "poker", signal: "https://raft.example.org/", quorum: "dynamic" }}>
       <Table />
       <NewTable />
     </RoomProvider>

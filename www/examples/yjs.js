@@ -2,7 +2,7 @@
 // exclusion. The text needs no server of its own, and persists when all pages are closed:
 //
 //	import { join } from "tabraft";
-//	const cluster = await join(), doc = new Y.Doc();
+//	const cluster = await join({ storage: "text" }), doc = new Y.Doc();
 //	keepInRoom(doc, cluster, "text/");                 // give doc.getText() to an editor, as with y-codemirror.next
 //	await cluster.lock("turn", speak, { waitMs: 0 });  // one at a time, or it fails with "taken"
 //

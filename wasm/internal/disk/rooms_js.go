@@ -2,6 +2,7 @@ package disk
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 
 	"tabraft/raft"
@@ -17,6 +18,10 @@ type Room struct {
 	Made bool `json:"made"`
 	// Class is set if the room was created for a class, so that it is not this browser's default room.
 	Class bool `json:"class"`
+	// Application has the marks of the application that the room belongs to: see applications_js.go.
+	Application string `json:"application"`
+	// FirstPage is set if tabraft's own page has created the room. No application then takes it for its own.
+	FirstPage bool `json:"firstPage"`
 	// HostWhenShared is set if join() has created the room without the option quorum.
 	HostWhenShared bool `json:"hostWhenShared"`
 	// Bootstrapper is the server that bootstraps the cluster: see Disk.Bootstraps.
@@ -25,24 +30,29 @@ type Room struct {
 	Used float64 `json:"used"`
 }
 
-// LastRoomOr returns the most recently used room that this browser created, which is where the page's URL without a
-// fragment leads. Rooms joined by invitation and rooms of classes do not count. If there is none, LastRoomOr stores and
-// returns the given room. Tabs that open concurrently all get the same room.
+// LastRoomOr returns the most recently used room that the application of fresh has created in this browser, which is
+// where the page's URL without a fragment leads. Rooms joined by invitation and rooms of classes do not count. If there
+// is none, LastRoomOr stores and returns fresh, or fails with ErrOtherApplication. Tabs that open concurrently all get
+// the same room.
 func (d *Disk) LastRoomOr(fresh Room) (last Room, err error) {
 	err = d.run(storeRooms, func(t *tx) {
 		var known []Room
 		t.read(storeRooms, nil, &known, func() {
-			for _, r := range known {
-				if r.Made && !r.Class && (!last.Made || r.Used > last.Used) {
-					last = r
-				}
+			stored, err := defaultRoom(known, fresh)
+			if err != nil {
+				t.fail(err)
+				return
 			}
-			if !last.Made {
-				last = fresh
-				t.put(storeRooms, fresh)
+			last = stored
+			last.assignTo(fresh.Application)
+			if last != stored || stored == fresh {
+				t.put(storeRooms, last)
 			}
 		})
 	})
+	if errors.Is(err, ErrOtherApplication) {
+		return Room{}, err
+	}
 	if err != nil {
 		return Room{}, fmt.Errorf("last room: %w", err)
 	}
@@ -61,14 +71,18 @@ func (d *Disk) Bootstraps(room string, id raft.ID) (bootstraps bool, err error) 
 	return bootstraps, err
 }
 
-// PutRoom records the use of a room, and returns the stored Room. If the room is already stored, it updates only the
-// field Used, since an old link must not replace the newest link. A zero Used keeps the stored time.
+// PutRoom records the use of a room, and returns the stored Room. If the room is already stored, it updates only Used
+// and Application, since an old link must not replace the newest link. A zero Used keeps the stored time, and the room
+// of another application stays that one's.
 func (d *Disk) PutRoom(room Room) (known Room, err error) {
 	err = d.changeRoom(room.ID, func(r *Room) {
 		if r.ID == "" {
 			*r = room
 		}
 		r.Used = cmp.Or(room.Used, r.Used)
+		if r.Application == "" || r.belongsTo(room.Application) {
+			r.assignTo(room.Application)
+		}
 		known = *r
 	})
 	return known, err

@@ -71,7 +71,8 @@ func runPackage(o options) error {
 // reactModule returns the files of tabraft/react.
 func (a *assets) reactModule(src string) ([]*siteFile, error) {
 	const source = "client/react/hooks.ts"
-	options := api.BuildOptions{Format: api.FormatESModule, External: []string{"react", "tabraft"}}
+	options := api.BuildOptions{Format: api.FormatESModule, External: []string{"react", "tabraft"},
+		Define: map[string]string{"PROGRAM": `"./` + moduleProgram + `"`}}
 	if err := a.bundle(src, []string{source}, options); err != nil {
 		return nil, err
 	}

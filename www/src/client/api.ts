@@ -652,7 +652,7 @@ export interface Tabraft {
 export interface Options {
   /**
    * Name and key of the room, as at the end of an invite link: #room=NAME&key=KEY. Anyone who has both can join. By
-   * default the page joins the most recently used room that this browser created, or creates one. With the
+   * default the page joins the last used room that the application created in this browser, or creates one. With the
    * room "new" and no key, every call creates another room, with a unique name. A name or a key cannot be chosen.
    *
    * Without the property `key`, join() takes the key from an invitation to the room in the page's address. Otherwise it
@@ -676,7 +676,10 @@ export interface Options {
    * created without it is "fixed" until a second device connects, and "host" from then on.
    */
   quorum?: "fixed" | "dynamic" | "host" | undefined;
-  /** The name under which this browser stores the servers and rooms. The default is "tabraft". */
+  /**
+   * The application's name, under which this browser stores its rooms. Another name starts without them. The default is
+   * "tabraft", in which join() rejects with "invalid" if the only room to reopen may be another application's.
+   */
   storage?: string | undefined;
   /** URL of tab.wasm, the server's program. Needed only if the bundler does not copy that file. */
   program?: string | URL | undefined;
@@ -711,6 +714,8 @@ export interface Page {
   recovers?: boolean;
   /** See Options.storage. */
   storage: string;
+  /** The marks of the page's application: see application.ts. */
+  application?: string;
   quorum?: Options["quorum"];
   settings: Partial<Settings>;
   /** Restricts extra servers to a freshly opened page that finds nobody. */

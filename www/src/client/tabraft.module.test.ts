@@ -27,7 +27,7 @@ Object.assign(globalThis, {
   Worker: IdleWorker,
   window: page,
   location: page.location,
-  document: Object.assign(new EventTarget(), { hidden: false }),
+  document: Object.assign(new EventTarget(), { hidden: false, scripts: [], baseURI: page.location.href }),
   sessionStorage: {},
 });
 const { join } = await import("./tabraft.module");

@@ -2,8 +2,10 @@
 // nothing until join() is called.
 
 import type { Failure, Options, State, Tabraft } from "./api";
+import { applicationMarks } from "./application";
 import { afterLeaving, checkQuorum, newRoom, shareCluster } from "./join";
 import { loadProgram, scriptOf } from "../platform/program";
+import { programURL } from "./program-url";
 import { findKey, followKey, forgetDamagedKey, forgetKey } from "./remembered-keys";
 import { forgetRoom, keysOf } from "./room-keys";
 import { Server } from "./server";
@@ -12,21 +14,8 @@ import { failure } from "./store";
 import { start } from "./tabraft";
 import { rememberInTab } from "../platform/web-storage";
 
-// www/dev/pack fills these in: the program's URL relative to this module, the Worker's script, and the signaling
-// server's relative URL, if there is one.
-declare const PROGRAM: string, WORKER: string, SIGNAL: string;
-
-/**
- * Returns the program's URL. Bundlers recognize the `new URL` expression, copy the file and rewrite the URL. In a
- * bundle that is not an ES module, the expression throws, and this function returns undefined.
- */
-function programURL(): string | undefined {
-  try {
-    return new URL(PROGRAM, import.meta.url).href;
-  } catch {
-    return undefined;
-  }
-}
+// www/dev/pack fills these in: the Worker's script, and the signaling server's relative URL, if there is one.
+declare const WORKER: string, SIGNAL: string;
 
 /**
  * The compiled programs, by URL. A page keeps them, because it may be offline later, or a deployment may remove the
@@ -109,11 +98,13 @@ function joinRoom(fragment: string, options: Options): Promise<Tabraft> {
   return shareCluster({ fragment, storage, given, defaults }, async () => {
     const loading = load(options.program);
     loading.catch(() => {}); // avoids an unhandled rejection if start() throws
+    const signal = given.signal ?? defaults.signal ?? "";
     const cluster = start(
       { program: loading, script: scriptOf(WORKER) },
       {
-        signal: given.signal ?? defaults.signal ?? "",
+        signal,
         storage,
+        application: applicationMarks({ ...options, signal }),
         quorum,
         settings: {},
         extrasAtStart: false,
@@ -194,6 +185,8 @@ function waitUntilRunning(cluster: Tabraft, loading: Promise<unknown>, options: 
         if (state.role !== "stopped") {
           over();
           resolve(cluster);
+        } else if (state.storage.cause === "other-application") {
+          refuse(explainOtherApplication(state.storage.error!), "invalid");
         } else if (!willStart(state)) {
           const linkFault = options.key ? state.reason : hasNoKey(options.room);
           refuse(
@@ -224,6 +217,15 @@ function explainBadLink(fault: string): string {
   return (
     `${fault}. You cannot choose a name or a key: join() with room: "new" makes the name and the key. ` +
     "To join an existing room, open its invitation, or pass both from it."
+  );
+}
+
+/** `fault` names the page whose room this one would have opened. */
+function explainOtherApplication(fault: string): string {
+  return (
+    `join() needs the option storage, because ${fault}, which may be another application. ` +
+    'If it is, add a name of your own to the options, such as storage: "my-app", which starts without rooms. ' +
+    'If both pages are one application, add storage: "tabraft" in both, which keeps its rooms.'
   );
 }
 

@@ -73,11 +73,12 @@ export function RoomProvider(props: {
   children?: ReactNode;
 }): ReactElement {
   const { cluster, invitation } = props,
-    { room, storage } = props.options ?? {};
+    { room } = props.options ?? {};
   const [renders, render] = useReducer((count: number) => count + 1, 0);
   const routing = useMemo(() => {
     if (!invitation || cluster) return undefined;
-    return { address: new Address(tabRoom(storage), room === undefined, () => startTransition(render)), commit: {} };
+    const address = new Address(tabRoom(props.options), room === undefined, () => startTransition(render));
+    return { address, commit: {} };
   }, [invitation, cluster]);
   const address = routing?.address,
     store = address ?? noAddress,

@@ -5,10 +5,12 @@
 //   anything else, such as a bookmark                the browser's own room
 //
 // A wrong guess would show the user's writes to other people, so a page inherits a room only if it can tell that it was
-// reached from that room. No decision relies on a page's cleanup, because a crash skips that.
+// reached from that room, in the same application. No decision relies on a page's cleanup, because a crash skips that.
 //
 // A room is the fields of its invitation, or "" for the browser's own. Addresses have no fragment, like a referrer.
 
+import type { Options } from "../api";
+import { applicationMarks, isSameApplication } from "../application";
 import { keysOf } from "../room-keys";
 import { forget, remember, rememberedAs, rememberedInTab, rememberInTab } from "../../platform/web-storage";
 
@@ -21,10 +23,16 @@ interface Navigation extends EventTarget {
 type HistoryEntry = { key: string; index: number; url: string | null };
 type NavigateEvent = Event & { destination: { url: string; key: string; sameDocument: boolean } };
 
-/** The tab's last page that had a room. */
-interface Visit {
+/** A page, and its room. */
+interface Place {
   room: string;
   address: string;
+  /** The marks of application.ts. The records of an older page have none. */
+  application?: string;
+}
+
+/** The tab's last page that had a room. */
+interface Visit extends Place {
   /** Set if a link, Back or Forward led away from it. The browser does not report typed addresses and bookmarks. */
   exit?: Exit | undefined;
 }
@@ -36,9 +44,7 @@ interface Exit {
   toKey: string;
 }
 
-interface Click {
-  room: string;
-  address: string;
+interface Click extends Place {
   /** In milliseconds since 1970. */
   at: number;
 }
@@ -95,9 +101,10 @@ function isAnchorJump(from: string | null | undefined, to: string | null | undef
 
 const all = new Map<string, TabRoom>();
 
-/** Returns the document's TabRoom for join()'s option `storage`. It outlives providers, which a router may unmount. */
-export function tabRoom(storage = "tabraft"): TabRoom {
-  if (!all.has(storage)) all.set(storage, new TabRoom(storage));
+/** Returns the document's TabRoom for the storage of join(). It outlives providers, which a router may unmount. */
+export function tabRoom(options: Options = {}): TabRoom {
+  const { storage = "tabraft" } = options;
+  if (!all.has(storage)) all.set(storage, new TabRoom(storage, options));
   return all.get(storage)!;
 }
 
@@ -106,7 +113,10 @@ export class TabRoom {
   /** undefined until a provider of this document has chosen a room. */
   #room: string | undefined;
 
-  constructor(storage: string) {
+  constructor(
+    storage: string,
+    private options: Options,
+  ) {
     this.#keys = keysOf(storage);
   }
 
@@ -114,7 +124,16 @@ export class TabRoom {
   inherited(): string {
     const visit = this.#visit();
     if (this.#room !== undefined) return visit ? this.#room : "";
-    return visit && continues(visit) ? visit.room : this.#roomOfOpener();
+    const from = visit && continues(visit) ? visit : this.#clickOfOpener();
+    return from && this.#isOfThisApplication(from) ? from.room : "";
+  }
+
+  #isOfThisApplication({ application }: Place): boolean {
+    return application === undefined || isSameApplication(application, applicationMarks(this.options));
+  }
+
+  #place(url: string): Place {
+    return { room: this.#room!, address: withoutFragment(url), application: applicationMarks(this.options) };
   }
 
   /** Makes a room the tab's room. */
@@ -157,7 +176,7 @@ export class TabRoom {
   }
 
   #store(url: string, exit?: Exit): void {
-    const visit: Visit = { room: this.#room!, address: withoutFragment(url), exit };
+    const visit: Visit = { ...this.#place(url), exit };
     rememberInTab(this.#keys.tab, JSON.stringify(visit));
   }
 
@@ -168,17 +187,17 @@ export class TabRoom {
   }
 
   #storeClick(): void {
-    const click: Click = { room: this.#room!, address: withoutFragment(location.href), at: Date.now() };
+    const click: Click = { ...this.#place(location.href), at: Date.now() };
     remember(this.#keys.clicks, JSON.stringify([...this.#clicksFor(click.at), click].slice(-maxClicks)));
   }
 
   /** A referrer cannot tell two tabs at one address apart, but the last click before this load began can. */
-  #roomOfOpener(): string {
-    if (thisLoad().isReturn) return "";
+  #clickOfOpener(): Click | undefined {
+    if (thisLoad().isReturn) return undefined;
     const began = Date.now() - performance.now();
     const click = this.#clicksFor(began)
       .filter(({ at }) => at <= began + clockTolerance)
       .at(-1);
-    return click?.address === document.referrer ? click.room : "";
+    return click?.address === document.referrer ? click : undefined;
   }
 }
