@@ -3,6 +3,7 @@ package e2e
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -19,10 +20,33 @@ func TestMachineGuide(t *testing.T) {
 	inNode(t, "--input-type=module", "-e", `import assert from "node:assert/strict"
 		const outer = await createRoom({ members: 1 }), [cluster] = outer.members
 		`+strings.Join(doctest.Blocks(t), "")+`
-		await next.ready
-		assert.deepEqual(next.state, { price: 10, bidder: cluster.state().id, closed: false })
-		await assert.rejects(next.dispatch({ price: 9 }), /Bid more than 10/)
+		assert.deepEqual(auction.state, { price: 10, bidder: cluster.state().id })
+		await assert.rejects(auction.dispatch({ price: 9 }), /Bid more than 10/)
 		await outer.close()`)
+}
+
+// The page of the last bid closes before it stores a snapshot, so the stricter rules apply that bid.
+func TestStricterRulesOfTheMachineGuide(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	first := doctest.All(t)[slices.IndexFunc(doctest.All(t),
+		func(b doctest.Block) bool { return b.Test == "TestMachineGuide" })]
+	inNode(t, "--input-type=module", "-e", `import assert from "node:assert/strict"
+		import { createRoom } from "tabraft/testing"
+		const room = await createRoom({ members: 1 }), [cluster] = room.members
+		{
+			`+first.Code+`
+			const bid = auction.dispatch({ price: 11 })
+			auction.close()
+			await bid
+		}
+		`+doctest.Blocks(t)[0]+`
+		const next = cluster.machine("auction", definition)
+		await next.ready
+		assert.deepEqual([next.state.price, next.state.bidder], [11, cluster.state().id])
+		await assert.rejects(next.dispatch({ price: 15 }), /Bid more than 15/)
+		assert.equal((await next.dispatch({ price: 16 })).price, 16)
+		await room.close()`)
 }
 
 func TestJavaScriptOfTheREADME(t *testing.T) {

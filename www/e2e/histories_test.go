@@ -54,7 +54,10 @@ func TestReactGuide(t *testing.T) {
 	second.button("Take 3").click()
 	sees(first, rows[3][1])
 	first.button("Skip the absent player").click()
-	sees(first, rows[4][1]).button("Take 2").click()
+	sees(first, rows[4][1]).eval("void (window.alert = (text) => { window.alerted = text })", nil)
+	first.button("Take 3").click()
+	waitTrue(t, first, "the rule's message", spreadTimeout, `window.alerted === "You cannot take that many." || alerted`)
+	first.button("Take 2").click()
 	sees(first, rows[5][1])
 
 	// The skipped player gets a seat again.

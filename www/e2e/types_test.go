@@ -32,7 +32,9 @@ const errorCodes = `import { useCluster, useMachine } from "tabraft/react"
 	const codes: (string | undefined)[] = [
 		machine.error?.code, useCluster("")[2]?.code, useMachine("auction", definition)[2]?.code]
 	machine.subscribe(() => {}, (error) => codes.push(error.code))
-	machine.subscribe(() => {}, (error: Error) => codes.push(error.message))`
+	machine.subscribe(() => {}, (error: Error) => codes.push(error.message))
+	// @ts-expect-error: a misspelled code
+	codes.push(machine.error?.code === "outdatet" ? "" : "")`
 
 // annotations are those that machines.md asks for, and two that React's own types need.
 var annotations = strings.NewReplacer(

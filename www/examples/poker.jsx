@@ -17,8 +17,8 @@ const rules = {
   },
 };
 
-// tabraft's own errors have a code, and their messages are not for the players.
-const report = ({ code, message }) => alert(code ? "That was not confirmed. Try again." : message);
+// An error of the rules has the code "rejected". The messages of the others are not for the players.
+const report = ({ code, message }) => alert(code === "rejected" ? message : "That was not confirmed. Try again.");
 
 export function App() {
   return (

@@ -3,7 +3,7 @@
 import { fireEvent, render, waitFor, within } from "@testing-library/react";
 import { RoomProvider } from "tabraft/react";
 import { createRoom } from "tabraft/testing";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { Table } from "./poker.jsx";
 
 test("players see each other's cards once they are shown, and who has left", async () => {
@@ -28,6 +28,9 @@ test("players see each other's cards once they are shown, and who has left", asy
   await sees(mia, ["Player: voted", "You: thinking"]);
   await click(mia, "Show cards");
   await sees(tom, ["Player: thinking", "You: 8"]);
+  const alert = vi.spyOn(window, "alert").mockImplementation(() => {});
+  await click(tom, "13");
+  await waitFor(() => expect(alert).toHaveBeenCalledWith("The cards are on the table already."), patient);
   tom.unmount();
   await sees(mia, ["You: thinking"]);
 }, 60_000);

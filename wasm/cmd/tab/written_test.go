@@ -29,6 +29,7 @@ func TestGeneratedFilesAreCurrent(t *testing.T) {
 		text = code.writeInterfaces(text)
 		text = between(t, text, "export interface Events {\n", "}\n", members(events))
 		text = between(t, text, "export interface Tabraft {\n", "}\n", members(looking)+members(commands)+members(changing))
+		text = between(t, text, "export type ErrorCode =\n", "\n", unionOf(code.constants("../../tab/codes.go")))
 		types = text
 		return text
 	})
@@ -62,6 +63,15 @@ func TestGeneratedFilesAreCurrent(t *testing.T) {
 		return between(t, text, "<!-- objects: go generate ./wasm/cmd/tab -->\n\n", "<!-- end -->",
 			code.nestedObjects(t, "State", ""))
 	})
+}
+
+// unionOf returns the lines of a TypeScript union of string constants.
+func unionOf(constants []row) string {
+	var lines []string
+	for _, c := range constants {
+		lines = append(lines, `  | "`+c.name+`"`)
+	}
+	return strings.Join(lines, "\n") + ";\n"
 }
 
 var interfaceLine = regexp.MustCompile(`(?m)^export interface (\w+) .*\{$`)

@@ -304,9 +304,26 @@ export interface Result {
  * only if it is idempotent.
  */
 export interface Failure {
-  code: string;
+  /** Only join() fails with "link" and "storage". An error that a reducer throws keeps its own code, if it has one. */
+  code: ErrorCode | "link" | "storage";
   message: string;
 }
+
+/** The codes of failed calls. The manual's reference explains them. */
+export type ErrorCode =
+  | "invalid"
+  | "mismatch"
+  | "no-leader"
+  | "uncertain"
+  | "overloaded"
+  | "refused"
+  | "taken"
+  | "lost"
+  | "outdated"
+  | "stopped"
+  | "rejected"
+  | "diverged"
+  | "failed";
 
 /** The return type of an update function: the new value, or undefined to leave it unchanged. */
 export type Change<T> = T | undefined | Promise<T | undefined>;

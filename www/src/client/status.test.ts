@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import type { State } from "./api";
+import type { Failure, State } from "./api";
 import { noInvitation, roomStatus, stoppedStatus } from "./status";
 import { failure } from "./store";
 
@@ -64,7 +64,7 @@ const reasons: Record<string, string> = {
 function reasonFor(state: string): string {
   const [kind, code, variant] = state.split(/[:,]/) as [string, string, string?];
   const stopped = { role: "stopped", waiting: lasting };
-  if (kind === "error") return stoppedStatus(failure(code, "a server")).reason;
+  if (kind === "error") return stoppedStatus(failure(code as Failure["code"], "a server")).reason;
   if (kind === "storage") return reasonOf({ ...stopped, problem: "storage", storage: { cause: code } });
   if (kind === "stopped") return reasonOf({ ...stopped, problem: code });
   if (kind === "running") return reasonOf({ problem: code, waiting: lasting });

@@ -41,7 +41,7 @@ export const retryDelay = 1000;
 /** The codes of failures that persist until the user acts. */
 export const needsUser = ["outdated", "refused"];
 
-export function failure(code: string, message: string): Error {
+export function failure(code: Failure["code"], message: string): Error {
   return Object.assign(new Error(message), { code });
 }
 

@@ -170,7 +170,7 @@ function waitUntilRunning(cluster: Tabraft, loading: Promise<unknown>, options: 
       for (const end of ends) end(); // the server may stop and start again later
     };
     /** `cause` is that of a failure of the storage. */
-    const refuse = (reason: string, code: string, cause?: string) => {
+    const refuse = (reason: string, code: Failure["code"], cause?: string) => {
       over();
       const refused = () => reject(Object.assign(failure(code, reason), cause && { cause }));
       // Stop the server here, because the caller gets no handle with which to stop it.
@@ -189,11 +189,8 @@ function waitUntilRunning(cluster: Tabraft, loading: Promise<unknown>, options: 
           refuse(explainOtherApplication(state.storage.error!), "invalid");
         } else if (!willStart(state)) {
           const linkFault = options.key ? state.reason : hasNoKey(options.room);
-          refuse(
-            state.problem === "link" ? explainBadLink(linkFault) : state.reason,
-            state.problem,
-            state.storage.cause,
-          );
+          if (state.problem === "link") refuse(explainBadLink(linkFault), "link");
+          else refuse(state.reason, "storage", state.storage.cause);
         }
       }),
     ];

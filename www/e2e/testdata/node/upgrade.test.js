@@ -169,6 +169,20 @@ test("without a page of the older version, the newer one applies its last action
   assert.match(warned.mock.calls[0].arguments[0], /version 2 applies its last actions/);
 });
 
+test("the newer version names each of the last actions that it rejects", async (t) => {
+  const [member] = (await roomOf(t, 1)).members,
+    warned = t.mock.method(console, "warn", () => {});
+  const old = member.machine("m", { ...list, onArrive: (all) => all });
+  await old.ready;
+  const last = Promise.all(["a", "too long", "b"].map(old.dispatch));
+  old.close();
+  await last;
+  const reduce = (all, item) => (item.length > 1 ? assert.fail("one letter") : [...all, item]);
+  await member.machine("m", { version: 2, initial: [], reduce, onArrive: (all) => all }).ready;
+  const named = warned.mock.calls.filter((call) => /rejects an action of version 1/.test(call.arguments[0]));
+  assert.deepEqual([...new Set(named.map((call) => call.arguments[1]))], ["too long"]);
+});
+
 test("a new field of initial causes a hint to raise the version", async (t) => {
   const [member] = (await roomOf(t, 1)).members,
     warned = t.mock.method(console, "warn", () => {});

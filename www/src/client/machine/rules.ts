@@ -1,6 +1,6 @@
 // Calls the application's functions. This file is deterministic if those functions are.
 
-import type { ActionContext, Definition } from "../api";
+import type { ActionContext, Definition, Failure } from "../api";
 import { failure } from "../store";
 import { bytesOf, depthOf, frozenCopy, maxDepth } from "./json";
 import type { Entry, Position } from "./log";
@@ -19,7 +19,7 @@ export interface Rules<S, A> extends Required<Pick<Definition<S, A>, "initial" |
 /** The outcome of an action: the resulting state if it was asked for, or the reason why the action was rejected. */
 export type Outcome<S> = { state?: S } | { error: Error };
 
-export const machineFailure = ({ name }: { name: string }, code: string, what: string): Error =>
+export const machineFailure = ({ name }: { name: string }, code: Failure["code"], what: string): Error =>
   failure(code, `the machine "${name}" ${what}`);
 
 export function checkName(name: unknown): void {
@@ -141,14 +141,15 @@ const frozenObjectError = /read.?only|not extensible|non-configurable|(Cannot|Un
 
 /** Converts whatever a reducer has thrown to an Error with a code. It never throws, which would stop every page. */
 function toRejection(thrown: unknown): Error {
-  const wrap = (code: string, message: unknown) => Object.assign(failure(code, describe(message)), { cause: thrown });
+  const wrap = (code: Failure["code"], message: unknown) =>
+    Object.assign(failure(code, describe(message)), { cause: thrown });
   try {
     if (thrown instanceof TypeError && frozenObjectError.test(thrown.message)) {
       const advice = "reduce must not change the state: return a new one, such as { ...state, n: state.n + 1 }";
       return wrap("invalid", `${advice} (${thrown.message})`);
     }
     if (thrown instanceof Error && ("code" in thrown || Reflect.set(thrown, "code", "rejected"))) return thrown;
-    const { code = "rejected", message } = (thrown ?? {}) as { code?: string; message?: unknown };
+    const { code = "rejected", message } = (thrown ?? {}) as { code?: Failure["code"]; message?: unknown };
     return wrap(code, message ?? thrown);
   } catch {
     return wrap("rejected", thrown); // its properties cannot be read, as with a revoked Proxy

@@ -10,8 +10,8 @@
 
 import type { Failure } from "../api";
 import type { Update } from "../store";
-import type { Log, Position, Snapshot } from "./log";
-import { applyEntry, machineFailure, migrateState, type Rules } from "./rules";
+import type { Entry, Log, Position, Snapshot } from "./log";
+import { applyEntry, machineFailure, migrateState, type Outcome, type Rules } from "./rules";
 import { takeOverAfter, type Scheduler } from "./scheduler";
 
 /** How long a page of the older version waits for step 3 before it withdraws the announcement, in milliseconds. */
@@ -81,7 +81,12 @@ export class Upgrade<S, A> {
             `${rules.version} applies its last actions`,
         );
       }
-      while (now.at < end) now = applyEntry(rules, seed, now, log.entry(now.at + 1)!, { oldest: version }).after;
+      while (now.at < end) {
+        const entry = log.entry(now.at + 1)!,
+          { after, outcomes } = applyEntry(rules, seed, now, entry, { oldest: version });
+        this.#warnOfRejections(entry, outcomes);
+        now = after;
+      }
       await storeSnapshot(this.writer, log, now, rules.version, seed);
     } catch (error) {
       const { code, message } = error as Failure;
@@ -89,6 +94,20 @@ export class Upgrade<S, A> {
       // If this write fails, the pages of the older version withdraw the announcement instead.
       if (withdrawal) await this.writer.write(withdrawal).catch(() => {});
       throw code === "failed" ? error : machineFailure(rules, "failed", `cannot store its migrated state: ${message}`);
+    }
+  }
+
+  /** Names the actions that the new rules reject. Only the older version could tell if it acknowledged them. */
+  #warnOfRejections({ actions, version }: Entry, outcomes: Outcome<S>[]): void {
+    const ofActions = outcomes.slice(outcomes.length - actions.length); // departures and an arrival come first
+    for (const [i, outcome] of ofActions.entries()) {
+      if (!("error" in outcome)) continue;
+      console.warn(
+        `tabraft: version ${this.rules.version} of the machine "${this.rules.name}" rejects an action of version ` +
+          `${version}. If that version allowed it, test the version in the third argument of reduce.`,
+        actions[i],
+        outcome.error,
+      );
     }
   }
 
