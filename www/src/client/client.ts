@@ -20,7 +20,7 @@ import type {
 import { lead, lock } from "./lock";
 import { Requests } from "../platform/requests";
 import { deleteMachine } from "./machine/delete";
-import { machine, type Host } from "./machine/machine";
+import { machine, type Host, type OpenMachine } from "./machine/machine";
 import { readMachine } from "./machine/read";
 import { untilUsable } from "./next-history";
 import { Replacements } from "./status";
@@ -119,6 +119,7 @@ export class Client implements Tabraft {
     write: (writes) => this.#update(writes),
   };
   #host: Host = {
+    machines: new Set(),
     state: () => this.#state,
     onState: (changed) => this.on("state", changed),
     get: async (key) => (await this.get(key)).value,
@@ -366,6 +367,10 @@ export class Client implements Tabraft {
   /** Reports whether the watches reflect everything that the server has sent. */
   isSettled(): boolean {
     return this.#watches.isSettled;
+  }
+
+  openMachines(): OpenMachine[] {
+    return [...this.#host.machines];
   }
 
   /** Returns the number of calls that the page has sent to its servers. */

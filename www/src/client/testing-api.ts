@@ -28,6 +28,7 @@ export interface Room {
   /**
    * Resolves when the watches and machines of all connected members reflect every acknowledged write, and the members
    * have finished what follows without a timer: arrivals, departures, and the start of a lock's or lead()'s function.
+   * Rejects with "diverged" if their open machines have different states, because a reducer is not deterministic.
    */
   settled(): Promise<void>;
   /** Stops all members. Node does not exit while a member is running. */

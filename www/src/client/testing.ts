@@ -7,6 +7,8 @@ import type { Page, Tabraft, Voting } from "./api";
 import { Client } from "./client";
 import { runGo, type GoRuntime } from "../platform/go";
 import { checkQuorum } from "./join";
+import type { OpenMachine } from "./machine/machine";
+import { machineFailure } from "./machine/rules";
 import { failure } from "./store";
 import type { Room, RoomOptions } from "./testing-api";
 
@@ -113,6 +115,7 @@ export async function createRoom(options: RoomOptions = {}): Promise<Room> {
       for (let pass = 0; pass < maxPasses && found === "busy"; pass++) {
         await until("the members to settle", async () => (found = await catchUp(connected() as Client[])) !== "behind");
       }
+      compareStates((connected() as Client[]).flatMap((member) => member.openMachines()));
     },
     async close() {
       for (const end of ends.splice(0)) end();
@@ -151,6 +154,36 @@ async function catchUp(members: Client[]): Promise<Progress> {
   const lastIndexes = await Promise.all(members.map(lastIndexOf));
   await new Promise(setImmediate); // lets the members react to what came with these answers
   return countCalls() === callsIfIdle && new Set([...applied, ...lastIndexes]).size <= 1 ? "idle" : "busy";
+}
+
+/** Throws if machines differ after the same actions. Pages find that out only at the next snapshot. */
+function compareStates(machines: OpenMachine[]): void {
+  const states = new Map<string, string>();
+  for (const { rules, position, error } of machines) {
+    if (error) throw error;
+    if (!position) continue;
+    const place = JSON.stringify([rules.name, rules.version, position.at]),
+      state = JSON.stringify(position.state),
+      other = states.get(place) ?? state;
+    if (state !== other) {
+      throw machineFailure(
+        rules,
+        "diverged",
+        `has different states after the same actions: ${showDifference(other, state)}. ` +
+          "Its functions must be deterministic, so they must not use Math.random(), Date.now() or variables that " +
+          "change. Put such values into the action, or use random() from the third argument.",
+      );
+    }
+    states.set(place, state);
+  }
+}
+
+/** Shows two different texts around their first difference. */
+function showDifference(a: string, b: string): string {
+  const context = 60;
+  let at = 0;
+  while (a[at] === b[at]) at++;
+  return [a, b].map((text) => text.slice(Math.max(0, at - context), at + context)).join(" and ");
 }
 
 /** Resolves to the last index of a member's log, or to undefined if the member has just left. */

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { roomOf } from "./helpers.js";
+import { counter, failureOf, roomOf } from "./helpers.js";
 
 const rounds = 10;
 const table = {
@@ -83,5 +83,41 @@ test("settled() resolves although a member keeps writing", async (t) => {
   await room.settled();
   isWriting = false;
   assert.equal(seen, "v");
+  await writing;
+});
+
+let calls = 0;
+const impure = {
+  "a random number": { initial: [], reduce: (all) => [...all, Math.random()] },
+  "a variable": { initial: 0, reduce: () => ++calls },
+  "a random arrival": { initial: 0, reduce: (state) => state, onArrive: () => Math.random() },
+};
+
+for (const [what, rules] of Object.entries(impure)) {
+  test(`settled() rejects after ${what}, also once a snapshot has stopped a machine`, async (t) => {
+    const room = await roomOf(t, 2),
+      machines = room.members.map((member) => member.machine("m", rules)),
+      failed = Promise.race(machines.map(failureOf));
+    await Promise.all(machines.map(({ ready }) => ready));
+    await machines[0].dispatch(null).catch(() => {}); // on a busy computer, the snapshot may come first
+    await assert.rejects(room.settled(), { code: "diverged", message: /"m" .* deterministic/ });
+    await failed;
+    await assert.rejects(room.settled(), { code: "diverged" });
+    for (const machine of machines) machine.close();
+    await room.settled();
+  });
+}
+
+test("settled() accepts a member that is behind, and machines that keep changing", async (t) => {
+  const room = await roomOf(t),
+    machines = room.members.map((member) => member.machine("m", counter));
+  await Promise.all(machines.map(({ ready }) => ready));
+  await room.cutOff(room.members[2]);
+  await room.leader();
+  let isWriting = true;
+  const writing = (async () => {
+    while (isWriting) await machines[0].dispatch(1);
+  })();
+  await room.settled().finally(() => (isWriting = false));
   await writing;
 });

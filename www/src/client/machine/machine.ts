@@ -8,7 +8,7 @@ import { failure, callGuarded, retry, type Update } from "../store";
 import type { Listener } from "../watch";
 import { Generation } from "./generation";
 import { bytesOf } from "./json";
-import { encodeEntry, Log, type Arrival, type Entry, type Notes, type Snapshot } from "./log";
+import { encodeEntry, Log, type Arrival, type Entry, type Notes, type Position, type Snapshot } from "./log";
 import { Outbox } from "./outbox";
 import { Presence } from "./presence";
 import { Replica, type Owner } from "./replica";
@@ -16,6 +16,8 @@ import { checkDefinition, machineFailure, type Rules } from "./rules";
 
 /** The operations of the page's server that a state machine uses. */
 export interface Host {
+  /** The page's running machines, and those that have diverged and are not closed yet. */
+  machines: Set<OpenMachine>;
   /** Returns undefined until the server has reported its first state. */
   state(): State | undefined;
   onState(changed: () => void): () => void;
@@ -31,6 +33,14 @@ export interface Host {
   watch(prefix: string, listener: Listener): () => void;
   /** Calls `replaced` when a new server replaces this one, and `ended` when the server stops permanently. */
   onServerChange(replaced: () => void, ended: (why: Error) => void): () => void;
+}
+
+/** What tests and debugging see of a machine. */
+export interface OpenMachine {
+  readonly rules: { name: string; version: number };
+  /** undefined before the machine has loaded a state, and after it has stopped. */
+  readonly position: Position | undefined;
+  readonly error: Error | undefined;
 }
 
 interface Subscriber<S> {
@@ -61,7 +71,7 @@ export function machine<S, A>(host: Host, name: string, definition: Definition<S
 }
 
 /** Connects a replica and its outbox to the page's server and to the application. */
-class Instance<S, A> {
+class Instance<S, A> implements OpenMachine {
   state: S;
   error: Error | undefined;
   status!: MachineStatus;
@@ -90,8 +100,9 @@ class Instance<S, A> {
 
   constructor(
     private host: Host,
-    private rules: Rules<S, A>,
+    readonly rules: Rules<S, A>,
   ) {
+    host.machines.add(this);
     this.state = rules.initial;
     this.ready = new Promise((resolve, reject) => {
       this.#settleReady = { resolve, reject };
@@ -116,6 +127,10 @@ class Instance<S, A> {
     ];
     this.#restart();
     this.#updateStatus();
+  }
+
+  get position(): Position<S> | undefined {
+    return this.#replica?.now;
   }
 
   dispatch(action: A): Promise<S> {
@@ -147,6 +162,7 @@ class Instance<S, A> {
 
   close(): void {
     this.#isClosed = true;
+    this.host.machines.delete(this);
     this.#subscribers.clear();
     this.#statusListeners.clear();
     this.#settleReady.reject(this.#closedError());
@@ -329,6 +345,7 @@ class Instance<S, A> {
     this.#release();
     if (this.error) return;
     this.error = why;
+    if ((why as Error & Failure).code !== "diverged") this.host.machines.delete(this);
     this.#settleReady.reject(why);
     this.#updateStatus();
     const handlers = [...this.#subscribers].flatMap(({ failed }) => failed ?? []);
