@@ -9,6 +9,7 @@ import (
 
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
+	"tabraft/signaling/client"
 )
 
 // joinAs calls join() in an empty page, and exposes the API as window.tabraft, as tabraft's own page does.
@@ -131,4 +132,16 @@ func TestJoinNamesMissingPolicy(t *testing.T) {
 	if !strings.Contains(said, "must allow worker-src blob:") {
 		t.Errorf("join() says %q", said)
 	}
+}
+
+func TestInvitationWithoutSignalNamesTheOption(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	page := pageWith(t, func() string {
+		return `import { join } from "tabraft"
+			console.warn = (text) => { window.warning = text }
+			const cluster = await join(Object.fromEntries(new URLSearchParams(location.hash.slice(1))))`
+	})
+	guest := startBrowser(t, browserOptions{}).open(client.UniqueRoom().Link(page))
+	waitTrue(t, guest, "a warning", gatherTimeout, `/pass the option signal to join/.test(window.warning)`)
 }

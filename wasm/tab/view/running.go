@@ -152,8 +152,12 @@ func (f *Facts) joiningProblem() (Problem, string) {
 	case signals == mesh.SignalingConnecting:
 		return Joining, "Connecting to the signaling server, to find the other servers."
 	case n.sameBrowser == 0 && signals == mesh.SignalingNone:
+		advice := "Make a room of your own" + f.howToCreateRoom()
+		if f.InApplication {
+			advice = "To reach other devices, pass the option signal to join() on each of them."
+		}
 		return Alone, "This page connects the tabs of one browser only, and no other tab of this browser is in " +
-			"this room. Make a room of your own" + f.howToCreateRoom()
+			"this room. " + advice
 	case n.present == 0 && n.sameBrowser == 0:
 		return Alone, "No server of this room is online with this link. This server joins automatically when one " +
 			"appears. If the room has a new link, ask for it. A browser can also delete its rooms: when the disk " +

@@ -133,6 +133,10 @@ func TestProblems(t *testing.T) {
 			f.Run.Mesh.Links, f.InApplication = nil, true
 		}, Alone,
 			"make a new room.", "#new"},
+		"alone in an application without signaling": {func(f *Facts) {
+			f.makeJoining()
+			f.Run.Mesh.Links, f.Run.Mesh.Signaling, f.InApplication = nil, mesh.SignalingNone, true
+		}, Alone, "pass the option signal to join()", "Make a room"},
 		"joining and alone": {func(f *Facts) {
 			f.makeJoining()
 			f.Run.Mesh.Links = nil

@@ -112,10 +112,20 @@ function joinRoom(fragment: string, options: Options): Promise<Tabraft> {
         fragment,
       },
     );
+    if (!signal) warnIfAlone(cluster);
     const runs = waitUntilRunning(cluster, loading, options);
     await Promise.race([loading, runs]); // a load error is more informative than the server's
     if (fragment === newRoom) rememberInTab(keysOf(storage).tab, ""); // links now lead to the new room
     return runs;
+  });
+}
+
+/** Tells the developer why an invitation does not work, because the page shows its users only that nobody is there. */
+function warnIfAlone(cluster: Tabraft): void {
+  const stop = cluster.on("state", ({ problem, reason }) => {
+    if (problem !== "alone") return;
+    console.warn(`tabraft: ${reason}`);
+    stop();
   });
 }
 
