@@ -49,6 +49,21 @@ func TestStricterRulesOfTheMachineGuide(t *testing.T) {
 		await room.close()`)
 }
 
+func TestDebuggingGuide(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	said := inNode(t, "--input-type=module", "-e", `import { createRoom } from "tabraft/testing"
+		const room = await createRoom({ members: 1 }), [cluster] = room.members
+		await cluster.machine("seats", { initial: "", reduce: (_, name) => name }).dispatch("Mia")
+		cluster.lead("news", () => {})
+		await room.settled()
+		`+doctest.Blocks(t)[0]+`
+		await room.close()`)
+	if !regexp.MustCompile(`(?s)seats: .*Mia.*news: .*holder: .*device`).MatchString(said) {
+		t.Errorf("the console has:\n%s", said)
+	}
+}
+
 func TestJavaScriptOfTheREADME(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()

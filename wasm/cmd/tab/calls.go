@@ -88,6 +88,13 @@ var queries = map[string]call{
 	"entries": {do: func(s *tab.Server, _ arguments) (any, error) {
 		return s.Map().Entries(), nil
 	}},
+	// inspect(): Promise<Inspection>
+	//
+	// Resolves to the room's keys, machines, locks and voters, for debugging. It reads this server's copy, so it needs
+	// no quorum and changes nothing.
+	"owned": {do: func(s *tab.Server, a arguments) (any, error) { // the ephemeral keys, in the order of their entries
+		return s.Map().Owned(a.Prefix), nil
+	}},
 	// watch(prefix: string, fn: (entries: Record<string, string>, replaced?: Kept) => void): () => void
 	//
 	// Calls `fn` with all entries whose keys start with `prefix`: once this server has them, and when they have

@@ -441,6 +441,23 @@ export interface Machine<S, A> {
   close(): void;
 }
 
+/** The content of a room, as one page has it. */
+export interface Inspection {
+  /** The keys, as entries() has them. */
+  entries: Record<string, string>;
+  /**
+   * The machines by name. If this page does not run one, `state` is its last snapshot, and `unapplied` has the later
+   * actions, including any that its rules reject.
+   */
+  machines: Record<string, { version: number; state: unknown; unapplied: unknown[] }>;
+  /** The locks by name, including those of lead(). */
+  locks: Record<string, { holder: Participant; waiting: Participant[] }>;
+  voters: Participant[];
+}
+
+/** A server of the room. `name` and `device` are empty if they are not known. */
+export type Participant = Pick<Member, "id" | "name" | "device" | "self">;
+
 /** LinkFault changes the injected fault on the link to one server. Omitted fields are unchanged. */
 export interface LinkFault {
   block?: boolean;
@@ -552,6 +569,9 @@ export interface Tabraft {
    * acknowledged writes, except one that took 5 s or more. It does not wait until the room has admitted the page, so
    * a new page may find no keys. */
   entries(): Promise<Record<string, string>>;
+  /** Resolves to the room's keys, machines, locks and voters, for debugging. It reads this server's copy, so it needs
+   * no quorum and changes nothing. */
+  inspect(): Promise<Inspection>;
   /** Calls `fn` with all entries whose keys start with `prefix`: once this server has them, and when they have
    * changed. It shows states and may merge changes, so a key that exists briefly may never appear. An updateAll()
    * appears atomically. When another history replaces the page's, `replaced` is the previous one's archive. Returns a

@@ -17,6 +17,7 @@ import type {
   Tabraft,
   Updated,
 } from "./api";
+import { inspect } from "./inspect";
 import { lead, lock } from "./lock";
 import { Requests } from "../platform/requests";
 import { deleteMachine } from "./machine/delete";
@@ -119,6 +120,7 @@ export class Client implements Tabraft {
     write: (writes) => this.#update(writes),
   };
   #host: Host = {
+    cluster: this,
     machines: new Set(),
     state: () => this.#state,
     onState: (changed) => this.on("state", changed),
@@ -234,6 +236,9 @@ export class Client implements Tabraft {
   }
   entries() {
     return this.#readLocally("entries") as ReturnType<Tabraft["entries"]>;
+  }
+  async inspect() {
+    return inspect((name, args) => this.#readLocally(name, args), await this.fresh(), this.openMachines());
   }
   first() {
     return this.#call("first") as Promise<Preview>;

@@ -72,6 +72,9 @@ export interface Snapshot extends Omit<Position, "state"> {
   deleted?: true;
 }
 
+/** The prefix of the keys of all machines. */
+export const machinesPrefix = "\0machine/";
+
 /** The maximum size of an entry's actions, in bytes. */
 export const maxActions = 65_000;
 /** The maximum size of the keys and values of one command, in bytes. */
@@ -98,7 +101,7 @@ export class Log {
   #writer: string;
 
   constructor(name: string) {
-    this.prefix = `\0machine/${name}\0`;
+    this.prefix = `${machinesPrefix}${name}\0`;
     this.key = `${this.prefix}log/`;
     this.head = `${this.prefix}snapshot`;
     this.#writer = `${this.prefix}writer`;

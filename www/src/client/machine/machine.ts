@@ -2,7 +2,7 @@
 //
 //   dispatch -> outbox.ts -> Append -> Raft -> the watch of log.ts -> replica.ts -> rules.ts -> subscribers
 
-import type { Definition, Failure, Machine, MachineStatus, State } from "../api";
+import type { Definition, Failure, Machine, MachineStatus, State, Tabraft } from "../api";
 import { Replacements, roomStatus, stoppedStatus } from "../status";
 import { failure, callGuarded, retry, type Update } from "../store";
 import type { Listener } from "../watch";
@@ -16,6 +16,8 @@ import { checkDefinition, machineFailure, type Rules } from "./rules";
 
 /** The operations of the page's server that a state machine uses. */
 export interface Host {
+  /** Is logged with a message that advises a call, because the console has no other way to reach it. */
+  cluster: Tabraft;
   /** The page's running machines, and those that have diverged and are not closed yet. */
   machines: Set<OpenMachine>;
   /** Returns undefined until the server has reported its first state. */
@@ -197,6 +199,7 @@ class Instance<S, A> implements OpenMachine {
     this.#outbox.advanceTo(-1);
     if (this.#outbox.isStored) this.#outbox.rejectUncertain();
     const owner: Owner<S> = {
+      cluster: this.host.cluster,
       write: this.host.write,
       announce: () => this.#append("", []),
       publish: (state) => this.#publish(state),
@@ -349,7 +352,7 @@ class Instance<S, A> implements OpenMachine {
     this.#settleReady.reject(why);
     this.#updateStatus();
     const handlers = [...this.#subscribers].flatMap(({ failed }) => failed ?? []);
-    if (handlers.length === 0 && !isExpected) console.error(why);
+    if (handlers.length === 0 && !isExpected) console.error(why, "cluster:", this.host.cluster);
     for (const failed of handlers) callGuarded(() => failed(why));
   }
 

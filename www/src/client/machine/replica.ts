@@ -4,7 +4,7 @@
 // its own state at that entry, which detects a nondeterministic reducer. See rejections.ts for a reducer that throws
 // in one page only, and upgrade.ts for changes of the version.
 
-import type { Failure } from "../api";
+import type { Failure, Tabraft } from "../api";
 import { bytesOf, isPlain } from "./json";
 import type { Log, Position, Snapshot } from "./log";
 import type { Outbox } from "./outbox";
@@ -16,6 +16,8 @@ import { storeSnapshot, Upgrade, withdrawAfter, type Writer } from "./upgrade";
 
 /** The callbacks through which a replica writes to the cluster and reports to its page. */
 export interface Owner<S> extends Writer {
+  /** See Host.cluster. */
+  cluster: Tabraft;
   publish(state: S): void;
   fail(why: Error): void;
 }
@@ -201,7 +203,10 @@ export class Replica<S, A> {
     if (missing.length === 0) return;
     console.warn(
       `tabraft: the stored state of the machine "${name}" lacks these fields of initial: ${missing.slice(0, 8)}. ` +
-        "If they are new, raise version and add them in migrate, or start over with cluster.deleteMachine().",
+        "If they are new, raise version and add them in migrate, " +
+        `or start over with cluster.deleteMachine(${JSON.stringify(name)}).`,
+      "cluster:",
+      this.owner.cluster,
     );
   }
 
@@ -254,7 +259,8 @@ export class Replica<S, A> {
       this.rules,
       "outdated",
       `has version ${version} in this room and version ${this.rules.version} in this page: reload the page. ` +
-        `To return to older rules, give them version ${version + 1}, or start over with cluster.deleteMachine().`,
+        `To return to older rules, give them version ${version + 1}, ` +
+        `or start over with cluster.deleteMachine(${JSON.stringify(this.rules.name)}).`,
     );
   }
 }

@@ -131,7 +131,7 @@ class SharedMachine<S, A> implements Handle {
   #failed(error: Error & { code?: string }): void {
     this.show({ error });
     if (error.code !== "stopped") {
-      console.error(error);
+      console.error(error, "cluster:", this.cluster); // the message may advise a call
       return;
     }
     const { head } = new Log(this.name);
