@@ -38,3 +38,37 @@ func TestLargeTextShowsTheWholeAnswer(t *testing.T) {
 	openTeachingTools(tb)
 	wantWholeAnswer("with the teaching tools")
 }
+
+func TestLogShowsThatARepeatedWriteHadNoEffect(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	r := startRoom(t, browserOptions{})
+	tabs := r.openTabs(3)
+	leader := r.waitCluster(3, tabs...)
+	followers := except(tabs, leader)
+	writer, next := followers[0], followers[1]
+	r.put(writer, "session", "opened")
+	slowDown(t, 10, tabs) // lengthens the write's timeout
+
+	// The write reaches the next leader, but the writer hears nothing, and sends it again.
+	writer.eval(fmt.Sprintf(`tabraft.link(%q, { block: true, way: "in" })
+		.then(() => void tabraft.put("sent", "once").catch(() => {}))`, leader.state().ID), nil)
+	waitTrue(t, next, "the write", spreadTimeout, `tabraft.entries().then(({ sent }) => sent === "once")`)
+	r.cutOff(leader, next, writer)
+	next.front()
+	row := next.find(`tabraft-log tr[data-mark="repeated"]`).nth(0)
+	row.wantText("no effect: put sent = once")
+	for _, isLarge := range []bool{false, true} {
+		next.eval(fmt.Sprintf(`document.documentElement.toggleAttribute("data-hall", %v)`, isLarge), nil)
+		for _, size := range projectors {
+			next.view(size[0], size[1], "light")
+			waitTrue(t, next, fmt.Sprint("the words to fit in ", size), spreadTimeout, `(() => {
+				const cell = document.querySelector('tabraft-log tr[data-mark="repeated"] .entry'), words = new Range()
+				words.setStart(cell.firstChild.firstChild, 0)
+				words.setEnd(cell.firstChild.firstChild, "no effect: put".length)
+				return words.getBoundingClientRect().right <= cell.getBoundingClientRect().right
+			})()`)
+			look(t, next, fmt.Sprint("repeated ", size[0], "x", size[1], " ", isLarge))
+		}
+	}
+}

@@ -19,6 +19,8 @@ const fewBefore = 3;
 const rowHeight = 24;
 /** The text of the command that opens a client session: see wasm/tab/view/log.go. */
 const openSession = "client session opened";
+/** The end of the text of a command that had been applied before: see the same file. */
+const repeatedSuffix = " (repeated, no effect)";
 /** Tooltips for the entries that Raft and the client write on their own. */
 const explanations: Readonly<Record<string, string>> = {
   noop: "A new leader appends an empty entry. Committing it also commits all earlier entries.",
@@ -32,7 +34,18 @@ interface Row {
   entry: string;
   element: HTMLTableRowElement;
   final: boolean;
+  isRepeated: boolean;
   mark: string;
+}
+
+/**
+ * Returns an entry's state. "open" means "not known to be committed". The server may not have learned of a commit yet,
+ * as after a restart.
+ */
+function markOf({ isRepeated }: Row, index: number, { role, lastApplied, commitIndex }: State): string {
+  if (role === "stopped") return "stored";
+  if (index <= lastApplied) return isRepeated ? "repeated" : "applied";
+  return index <= commitIndex ? "committed" : "open";
 }
 
 export class LogTable extends HTMLElement {
@@ -155,7 +168,7 @@ export class LogTable extends HTMLElement {
         h("td", { class: "entry", translate: "no" }, h("span", {}, " ")),
         h("td", { class: "state" }),
       );
-      row = { entry: "", element, final, mark: "" };
+      row = { entry: "", element, final, isRepeated: false, mark: "" };
       const before = this.#rows.get(index - 1);
       if (before) before.element.after(element);
       else this.#body.prepend(element);
@@ -164,6 +177,7 @@ export class LogTable extends HTMLElement {
     row.final = final;
     if (row.entry === same) return;
     row.entry = same;
+    row.isRepeated = !entry.write && text.endsWith(repeatedSuffix);
     const { cells } = row.element,
       tint = cells[1]!.firstElementChild!;
     const kind = text === openSession ? "session" : entry.kind;
@@ -172,7 +186,9 @@ export class LogTable extends HTMLElement {
     set(cells[2]!, "title", explanations[kind] ?? text);
     cells[0]!.firstChild!.nodeValue = String(index);
     tint.firstChild!.nodeValue = String(term);
-    cells[2]!.firstChild!.firstChild!.nodeValue = text;
+    // A narrow column cuts off the end of the text.
+    const shown = row.isRepeated ? `no effect: ${text.slice(0, -repeatedSuffix.length)}` : text;
+    cells[2]!.firstChild!.firstChild!.nodeValue = shown;
   }
 
   /** Folds each run of internal entries (membership changes, no-ops, sessions) into its last row, which gets a button
@@ -209,21 +225,13 @@ export class LogTable extends HTMLElement {
   }
 
   #mark(row: Row, index: number, state: State): void {
-    // The mark "open" means "not known to be committed". The server may not have learned of a commit yet, as after a
-    // restart.
-    const mark =
-      state.role === "stopped"
-        ? "stored"
-        : index <= state.lastApplied
-          ? "applied"
-          : index <= state.commitIndex
-            ? "committed"
-            : "open";
+    const mark = markOf(row, index, state);
     if (row.mark === mark) return;
     row.mark = row.element.dataset["mark"] = mark;
     const [sign, word] = {
       stored: ["", "stored"],
       applied: ["✓", " applied"],
+      repeated: ["↻", " repeated"],
       committed: ["●", " committed"],
       open: ["○", " pending"],
     }[mark] as [string, string];
