@@ -72,3 +72,39 @@ func TestLogShowsThatARepeatedWriteHadNoEffect(t *testing.T) {
 		}
 	}
 }
+
+func TestNewInTheAddressLeavesAWayBack(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	r := startRoom(t, browserOptions{})
+	tb := r.openTabs(1)[0]
+	tb.button("Show this tab's log").click()
+	r.put(tb, "color", "green")
+	first := tb.state().Room.Name
+	waitRoom := func(isFirst bool) {
+		t.Helper()
+		waitTrue(t, tb, "the room", loadTimeout, fmt.Sprintf(
+			"window.tabraft?.state().waiting === null && (tabraft.state().room.name === %q) === %v", first, isFirst))
+	}
+	for _, isNewTab := range []bool{false, true} {
+		if isNewTab {
+			tb.close()
+			tb = r.open(r.server.url + "#new")
+		} else {
+			tb.leaveBy(`location.hash = "new"`)
+		}
+		waitRoom(false)
+		tb.find(notice).button("Back to room " + first).wantVisible()
+		tb.eval(`tabraft.put("other", "room")`, nil)
+		tb.close()
+
+		tb = r.openTab()
+		tb.find(notice).button("New room").wantVisible()
+		if isNewTab {
+			wantReadable(t, tb, "welcome back")
+		}
+		tb.find(notice).button("Back to room " + first).click()
+		waitRoom(true)
+		r.waitAcked(tb)
+	}
+}

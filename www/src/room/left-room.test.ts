@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { State } from "../client/api";
-import { openNewRoom, goBack, leftRoom } from "./left-room";
+import { openNewRoom, goBack, leftRoom, noteNewRoom, noteRoom } from "./left-room";
 import { isClassRoom, noteClassRoom } from "../membership/teacher-room";
 
 const stored = new Map<string, string>();
@@ -21,6 +21,7 @@ const room = (name: string, guest = false): State["room"] => ({
 test("the previous room is remembered until the user returns to it", () => {
   openNewRoom(room("yesterday"));
   assert.equal(location.hash, "new");
+  noteNewRoom();
   assert.equal(leftRoom(room("yesterday")), undefined);
   assert.equal(leftRoom(room("of-others", true)), undefined);
   goBack(leftRoom(room("today"))!, room("today"), false);
@@ -37,6 +38,23 @@ test("only a class's room links back to the class page", () => {
 
 test("going back from a room that holds data remembers that room in turn", () => {
   openNewRoom(room("yesterday"));
+  noteNewRoom();
   goBack(leftRoom(room("today"))!, room("today"), true);
   assert.equal(leftRoom(room("yesterday"))?.name, "today");
+});
+
+test("only an address that starts a new room of one's own leaves the previous one", () => {
+  for (const [hash, left] of [
+    ["#new", "yesterday"],
+    ["#new.", "yesterday"],
+    ["#new=class"],
+    ["#room=today&key=k"],
+    [""],
+  ]) {
+    stored.clear();
+    noteRoom(room("yesterday"));
+    location.hash = hash!;
+    noteNewRoom();
+    assert.equal(leftRoom(room("today"))?.name, left, hash);
+  }
 });

@@ -2,15 +2,30 @@
 
 import type { State } from "../client/api";
 import { remember, rememberedAs } from "../platform/web-storage";
+import { linkFields } from "../ui/link";
 
 const key = "tabraft.left";
+/** The room that a page with #new takes the user away from. */
+const lastKey = "tabraft.last";
 
 type Room = Pick<State["room"], "name" | "link">;
 
 /** Moves this tab into a new room. */
 export function openNewRoom(from: Room | undefined): void {
-  if (from?.link) leave(from);
+  if (from?.link) noteRoom(from);
   location.hash = "new";
+}
+
+/** Records the room that the user is in. */
+export function noteRoom({ name, link }: Room): void {
+  remember(lastKey, JSON.stringify({ name, link }));
+}
+
+/** Remembers the previous room if the page's address creates a new one, however the user has come to that address. */
+export function noteNewRoom(): void {
+  const last = rememberedAs<Partial<Room>>(lastKey, {}),
+    isNew = linkFields(location.hash).get("new") === "";
+  if (isNew && last.link) leave(last as Room);
 }
 
 /** Returns the room that the user was in before the current room, if any. */

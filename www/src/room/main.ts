@@ -5,6 +5,7 @@ import { boot } from "./boot";
 import { announceCrash } from "./crashed-servers";
 import { onShortcut } from "../ui/shortcuts";
 import { keepFocus } from "./focus";
+import { noteNewRoom, noteRoom } from "./left-room";
 import { live } from "./live";
 import { recentCommands } from "./recent-commands";
 import { BootProgress } from "./elements/boot-progress";
@@ -39,6 +40,7 @@ const offlineDelay = 2000;
 
 leaveFrames();
 applyTheme();
+noteNewRoom();
 
 // Boot first, so that the program downloads and compiles while the page is set up.
 void boot({
@@ -91,8 +93,10 @@ keepFocus();
 
 // Put the invitation into the URL, so that a reload stays in the room.
 let invitation = "";
-live.watch(({ room: { link } }) => {
+live.watch(({ room }) => {
+  const { link } = room;
   if (!link || link === invitation) return;
+  if (!room.guest) noteRoom(room);
   invitation = link;
   history.replaceState(null, "", location.search + new URL(link).hash);
 });
@@ -112,7 +116,9 @@ const banner = element<StatusBanner>("tabraft-banner");
 
 // An invitation pasted into this tab's address changes only the fragment.
 window.addEventListener("hashchange", () => {
-  if (!invitation || new URL(invitation).hash !== location.hash) location.reload();
+  if (invitation && new URL(invitation).hash === location.hash) return;
+  if (live.state?.room.link && !live.state.room.guest) noteRoom(live.state.room); // another tab may be in another room
+  location.reload();
 });
 
 const help = () => element<KeysHelp>("tabraft-keys").open();

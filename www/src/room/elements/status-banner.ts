@@ -81,10 +81,9 @@ const greetingDuration = 60_000;
 /** The problems that do not stop the cluster from working. */
 const harmlessProblems = new Set(["signaling", "broadcast", "outdated"]);
 
-/** Returns the button for switching rooms: to a new room for a returning user, and otherwise to the previous room. */
-function switchRoomRemedy({ room }: State, welcome: boolean): readonly [label: string, act: () => void] | undefined {
+/** Returns the button that leads back to the class, or to the previous room. */
+function wayBackRemedy({ room }: State): readonly [label: string, act: () => void] | undefined {
   if (isClassRoom(room)) return backToClassRemedy;
-  if (welcome) return ["New room", () => openNewRoom(room)];
   const left = leftRoom(room);
   return left && [`Back to room ${left.name}`, () => void hasValues().then((isUsed) => goBack(left, room, isUsed))];
 }
@@ -118,6 +117,7 @@ export class StatusBanner extends HTMLElement {
   #teaching = h("p", { class: "taught", role: "status" });
   #details = h("pre");
   #remedy = button("", () => this.#act?.());
+  #newRoom = button("New room", () => openNewRoom(live.state?.room), { hidden: true });
   #act: (() => void) | undefined;
   #problem = "";
   #since = 0;
@@ -136,6 +136,7 @@ export class StatusBanner extends HTMLElement {
       h("div", {}, this.#status, this.#alert, this.#more, this.#details),
       this.#teaching,
       this.#remedy,
+      this.#newRoom,
     );
     live.watch((state) => this.#draw(state));
   }
@@ -172,7 +173,8 @@ export class StatusBanner extends HTMLElement {
         welcome || healthyStatus(state),
         "",
         more,
-        resetTeachingRemedy(state) ?? switchRoomRemedy(state, welcome !== ""),
+        resetTeachingRemedy(state) ?? wayBackRemedy(state),
+        welcome !== "" && !isClassRoom(state.room),
       );
       return;
     }
@@ -219,6 +221,7 @@ export class StatusBanner extends HTMLElement {
     wrong: string,
     more: string,
     remedy?: readonly [label: string, act: () => void],
+    offersNewRoom = false,
   ): void {
     set(this, "data-mood", mood);
     say(this.#icon, { well: "✓", busy: "…", note: "i", trouble: "!", stopped: "✕" }[mood]);
@@ -232,5 +235,6 @@ export class StatusBanner extends HTMLElement {
     set(this.#remedy, "hidden", remedy === undefined);
     set(this.#remedy, "data-action", remedy === healRemedy && "heal");
     say(this.#remedy, remedy?.[0] ?? "");
+    set(this.#newRoom, "hidden", !offersNewRoom);
   }
 }
