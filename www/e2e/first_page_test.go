@@ -108,3 +108,23 @@ func TestNewInTheAddressLeavesAWayBack(t *testing.T) {
 		r.waitAcked(tb)
 	}
 }
+
+func TestQuestionToContinueEndsWhenTheRoomWorks(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	r := startRoom(t, browserOptions{})
+	tabs := r.openTabs(4)
+	r.waitCluster(4, tabs...)
+	r.put(tabs[0], "color", "green")
+	r.waitAcked(tabs...)
+	tabs[2].close()
+	tabs[3].close()
+	for _, tb := range tabs[:2] {
+		tb.front()
+		tb.find(notice).within(gatherTimeout).button("Continue without them…").click()
+	}
+	tabs[1].button("Force a new cluster").click()
+	r.waitLeader(identityTimeout, 2, tabs[:2]...)
+	tabs[0].front()
+	tabs[0].find("tabraft-anew dialog[open]").wantCount(0)
+}

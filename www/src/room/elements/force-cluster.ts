@@ -78,6 +78,8 @@ export class ForceCluster extends HTMLElement {
   }
 
   #draw(state: State): void {
+    const isAskingToContinue = this.#dialog.open && this.#from === undefined;
+    if (isAskingToContinue && state.waiting === null) this.#dialog.close(); // the room works again
     // A forced cluster inherits its server's whole log, so nothing is set aside unless an archive was restored.
     const kept = state.kept.filter(({ id, why }) => why !== "founded" || id === remembered(displacedKey));
     const isNeeded = problemsNeedingArchive.has(state.problem),
