@@ -120,6 +120,8 @@ func TestLayout(t *testing.T) {
 	}
 	tb.find("cluster-ring .server").having(tb.state().Name).find(".disc").click()
 	tb.find("tabraft-details").button("Restore…").click()
+	tb.find("tabraft-anew .keys").wantText("k-0 = 0")
+	look("restore")
 	tb.find("tabraft-anew dialog button.danger").click()
 	tb.find("tabraft-anew .note:not([hidden])").wantText("An archive was restored")
 	look("restored archive")

@@ -6,7 +6,8 @@ import { button, h, say, set } from "../../ui/dom";
 import { live } from "../live";
 import { remember, remembered } from "../../platform/web-storage";
 import { dismissNotice, isNoticeDismissed } from "../archive-notices";
-import { count, formatList, nameOf } from "../../ui/labels";
+import { versionsOf, type Version } from "../archive-versions";
+import { formatList, nameOf } from "../../ui/labels";
 import { downloadVersion } from "./conflict-dialog";
 
 /** The localStorage key for the id of the server that was archived when this browser last restored another one. */
@@ -31,6 +32,8 @@ export class ForceCluster extends HTMLElement {
   #title = h("h2", { id: "anew-title" });
   #points = h("ul");
   #archives = h("select", { "aria-label": "Archive to restore" });
+  #keys = h("ul", { class: "keys", "aria-label": "Its keys", translate: "no" });
+  #versions: Version[] = [];
   #error = h("p", { class: "trouble", role: "alert" });
   #confirm = button("", () => void this.#force(), { class: "danger" });
   #dialog = h(
@@ -39,6 +42,7 @@ export class ForceCluster extends HTMLElement {
     h("header", {}, this.#title),
     this.#points,
     this.#archives,
+    this.#keys,
     this.#error,
     h(
       "div",
@@ -59,7 +63,7 @@ export class ForceCluster extends HTMLElement {
       "div",
       { class: "actions" },
       button("Download", () => void this.#download()),
-      button("Restore…", () => this.askRestore()),
+      button("Restore…", () => void this.askRestore()),
       this.#dismissButton,
     ),
   );
@@ -71,9 +75,7 @@ export class ForceCluster extends HTMLElement {
   connectedCallback(): void {
     this.#note.hidden = true;
     this.append(this.#note, this.#dialog);
-    this.#archives.addEventListener("change", () => {
-      this.#from = this.#archives.value;
-    });
+    this.#archives.addEventListener("change", () => this.#select(this.#archives.selectedIndex));
     live.watch((state) => this.#draw(state));
   }
 
@@ -127,20 +129,31 @@ export class ForceCluster extends HTMLElement {
   }
 
   /** Asks whether to restore an archived server, and which one. */
-  askRestore(): void {
-    const kept = live.state!.kept;
-    this.#archives.replaceChildren(...kept.map((one) => h("option", { value: one.id }, describeArchive(one))));
-    this.#show(kept[0]!.id, "Restore archived data?", "Restore", [
+  async askRestore(): Promise<void> {
+    const read = async (kept: Kept) => ({
+      kept,
+      entries: await live.api!.read(kept.id).catch((error: Error) => error.message),
+    });
+    this.#versions = versionsOf(await Promise.all(live.state!.kept.map(read)));
+    this.#archives.replaceChildren(...this.#versions.map(({ title }) => h("option", {}, title)));
+    this.#select(0);
+    this.#show(this.#from, "Restore archived data?", "Restore", [
       "A new cluster is started from this browser's archive, for everyone in the room.",
       "Later writes are not merged, but archived in each browser for a week.",
     ]);
+  }
+
+  #select(index: number): void {
+    const { id, lines } = this.#versions[index]!;
+    this.#from = id;
+    this.#keys.replaceChildren(...lines.map((line) => h("li", {}, line)));
   }
 
   #show(from: string | undefined, title: string, act: string, points: string[]): void {
     this.#from = from;
     say(this.#title, title);
     this.#points.replaceChildren(...points.map((point) => h("li", {}, point)));
-    this.#archives.hidden = from === undefined;
+    this.#archives.hidden = this.#keys.hidden = from === undefined;
     say(this.#error, "");
     say(this.#confirm, act);
     this.#dialog.showModal();
@@ -156,8 +169,4 @@ export class ForceCluster extends HTMLElement {
       say(this.#error, (error as Partial<Error>).message ?? String(error));
     }
   }
-}
-
-function describeArchive(one: Kept): string {
-  return `${one.name}, ${count(one.lastIndex, "entry", "entries")}, archived ${new Date(one.at).toLocaleString("en")}`;
 }

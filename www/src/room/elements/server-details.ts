@@ -55,7 +55,7 @@ export class ServerDetails extends HTMLElement {
   #cut = button("Cut off", () => this.#do(() => live.api?.partition(cutOff(live.state!, this.#id))), {
     title: "Partition it from all other servers",
   });
-  #restore = button("Restore…", () => document.querySelector<ForceCluster>("tabraft-anew")?.askRestore(), {
+  #restore = button("Restore…", () => void document.querySelector<ForceCluster>("tabraft-anew")?.askRestore(), {
     title: "Servers of this browser that were archived in the last week",
   });
   #remove = button("", () => this.#removeServer(), { class: "danger" });
