@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"tabraft/raft/testkit/tier"
@@ -127,4 +128,50 @@ func TestQuestionToContinueEndsWhenTheRoomWorks(t *testing.T) {
 	r.waitLeader(identityTimeout, 2, tabs[:2]...)
 	tabs[0].front()
 	tabs[0].find("tabraft-anew dialog[open]").wantCount(0)
+}
+
+// A double click replaces the link once, whether the room answers before its second click or after it.
+func TestNewLinkIsMadeOnce(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	r := startRoom(t, browserOptions{})
+	tb := r.openTabs(1)[0]
+	tb.button("Show this tab's log").click()
+	tb.find("tabraft-room").button("Invite").click()
+	invite := tb.find("tabraft-invite dialog[open]")
+	wantRotations := func(n int) {
+		t.Helper()
+		invite.wantText("This is the new link.")
+		invite.find("output").wantText(strings.SplitAfter(tb.state().Room.Link, "#")[1])
+		waitTrue(t, tb, fmt.Sprint(n, " rotations"), spreadTimeout, fmt.Sprintf("rotations === %d || rotations", n))
+	}
+	// The calls reach the server only while window.gate is resolved.
+	tb.eval(`{
+		const { newLink } = tabraft
+		window.rotations = 0
+		window.gate = new Promise((resolve) => { window.openGate = resolve })
+		tabraft.newLink = () => (rotations++, gate.then(newLink))
+	}`, nil)
+
+	var at point
+	click := func() {
+		invite.button("Did the link reach the wrong people?").click()
+		invite.button("Make a new link").clickWith(func(p point) { at = p; tb.clickAt(p) })
+	}
+	click()
+	tb.secondClickAt(at)
+	tb.clickAt(at) // an impatient user
+	invite.wantText("Making a new link…")
+	waitTrue(t, tb, "no old link", spreadTimeout, `[...document.querySelectorAll("tabraft-invite :is(output, .qr)")]
+		.every((part) => !part.checkVisibility({ visibilityProperty: true })) &&
+		document.querySelector("tabraft-invite .primary").disabled`)
+	look(t, tb, "waiting")
+	tb.eval("openGate()", nil)
+	wantRotations(1)
+
+	click()
+	invite.button("Copy link").wantFocus()
+	tb.secondClickAt(at)
+	wantRotations(2)
+	look(t, tb, "renewed")
 }

@@ -2,7 +2,7 @@
 
 import { copy } from "./clipboard";
 import { hasWebRTC } from "../platform/webrtc";
-import { button, dialog, h, say } from "./dom";
+import { button, dialog, h, say, set } from "./dom";
 import { qrCode } from "./qr";
 import type { State, Tabraft } from "../client/api";
 import { shareableLinks, signalAddress } from "./site";
@@ -13,6 +13,13 @@ export interface RenewableRoom {
   readonly state: State | undefined;
   readonly api: Pick<Tabraft, "newLink"> | undefined;
   watch(fn: (state: State) => void): void;
+}
+
+/** The first click may have moved the dialog's content, so the second one of a double click could hit anything. */
+function ignoreSecondClick(event: MouseEvent): void {
+  if (event.detail < 2) return;
+  event.preventDefault();
+  event.stopPropagation();
 }
 
 export class InviteDialog extends HTMLElement {
@@ -26,12 +33,14 @@ export class InviteDialog extends HTMLElement {
   #instructions = h("p");
   #status = h("p", { role: "status" });
   #consequence = h("p");
+  #copyButton = button("Copy link", () => void this.#copy(), { class: "primary", autofocus: true });
+  #renewButton = button("Make a new link", () => void this.#newLink());
   #renew = h(
     "details",
     {},
     h("summary", {}, "Did the link reach the wrong people?"),
     this.#consequence,
-    button("Make a new link", () => void this.#newLink()),
+    this.#renewButton,
   );
   /**
    * The room's link as this tab knows it, before localhost is replaced with an address that other devices can reach.
@@ -50,15 +59,11 @@ export class InviteDialog extends HTMLElement {
       this.#instructions,
       this.#addresses,
       this.#link,
-      h(
-        "div",
-        { class: "actions" },
-        button("Copy link", () => void this.#copy(), { class: "primary", autofocus: true }),
-        this.#status,
-      ),
+      h("div", { class: "actions" }, this.#copyButton, this.#status),
       this.#renew,
     );
     this.#addresses.addEventListener("change", () => this.#show(this.#addresses.value));
+    this.#dialog.addEventListener("click", ignoreSecondClick, { capture: true });
     this.append(this.#dialog);
     this.#renew.addEventListener("toggle", () => this.#renew.scrollIntoView({ block: "nearest" }));
     this.room?.watch((state) => {
@@ -99,12 +104,22 @@ export class InviteDialog extends HTMLElement {
   }
 
   async #newLink(): Promise<void> {
-    say(this.#status, "");
+    this.#setRenewing(true);
+    say(this.#status, "Making a new link…");
     try {
-      await this.room?.api?.newLink();
+      await this.room!.api!.newLink();
+      await this.#renewed(this.room!.state!.room.link);
     } catch (error) {
       say(this.#status, `The link may not have changed: ${(error as Error).message}`);
     }
+    this.#setRenewing(false);
+    this.#copyButton.focus(); // the pressed button has lost the focus
+  }
+
+  /** Keeps the user from passing on a link that is about to be revoked. */
+  #setRenewing(isRenewing: boolean): void {
+    this.#copyButton.disabled = this.#renewButton.disabled = isRenewing;
+    set(this.#dialog, "data-renewing", isRenewing);
   }
 
   /** Shows a new link, which may have been created in another tab. */
