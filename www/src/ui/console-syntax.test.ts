@@ -26,8 +26,9 @@ test("every command parses", () => {
   assert.deepEqual(parse("remove brave otter"), { name: "remove", server: "brave otter" });
   assert.deepEqual(parse("transfer brave otter"), { name: "transfer", server: "brave otter" });
   assert.deepEqual(parse("snapshot"), { name: "snapshot" });
-  assert.deepEqual(parse("removal 90"), { name: "removal", seconds: 90 });
-  assert.deepEqual(parse("removal OFF"), { name: "removal", seconds: 0 });
+  assert.deepEqual(parse("removal 90"), { name: "removal", ms: 90_000 });
+  assert.deepEqual(parse("removal 1.0004"), { name: "removal", ms: 1000 });
+  assert.deepEqual(parse("removal OFF"), { name: "removal", ms: 0 });
   assert.deepEqual(parse("crash"), { name: "crash" });
   assert.equal(parse("   "), undefined);
 });
@@ -44,6 +45,7 @@ test("the error for an invalid command says what to write", () => {
   assert.throws(() => parse("cut"), /write: cut NAME$/);
   assert.throws(() => parse("removal soon"), /write: removal SECONDS, at least 1, or removal off$/);
   assert.throws(() => parse("removal 0.5"), /at least 1/);
+  for (const seconds of ["1e30", "Infinity"]) assert.throws(() => parse(`removal ${seconds}`), /more than a year/);
   assert.throws(() => parse("set k v"), /no command "set"/);
   assert.throws(() => parse("constructor"), /no command/);
 });

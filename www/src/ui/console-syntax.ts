@@ -16,7 +16,7 @@ export type ServerCommand =
   | { name: "cas"; key: string; old: string | null; value: string }
   | { name: "delete"; key: string }
   | { name: "remove" | "cut" | "transfer"; server: string }
-  | { name: "removal"; seconds: number }
+  | { name: "removal"; ms: number }
   | { name: "snapshot" | "crash" | "restart" | "heal" };
 
 /** The syntax and meaning of each command, as `help` lists them. */
@@ -35,6 +35,8 @@ export const manual: readonly [form: string, meaning: string][] = [
   ["removal SECONDS", "remove servers that are away for this time, or off"],
   ["clear", "empty the console"],
 ];
+
+const secondsPerYear = 365 * 24 * 3600;
 
 const forms = new Map(manual.map(([form]) => [form.split(" ", 1)[0]!, form]));
 
@@ -131,7 +133,8 @@ export function parse(line: string): Command | undefined {
       want(1);
       const seconds = args[0]!.toLowerCase() === "off" ? 0 : Number(args[0]);
       if (!(seconds === 0 || seconds >= 1)) throw new Error("write: removal SECONDS, at least 1, or removal off");
-      return { name, seconds };
+      if (seconds > secondsPerYear) throw new Error("that is more than a year; write: removal off");
+      return { name, ms: Math.round(seconds * 1000) };
     }
     case "snapshot":
     case "crash":

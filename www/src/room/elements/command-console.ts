@@ -144,7 +144,7 @@ async function run(command: ServerCommand, began: number): Promise<string> {
       return `the snapshot covers the entries up to ${index}`;
     }
     case "removal": {
-      const { removeAfterMs } = await api.settings({ removeAfterMs: command.seconds * 1000 });
+      const { removeAfterMs } = await api.settings({ removeAfterMs: command.ms });
       return removeAfterMs === 0
         ? "servers that are away are not removed"
         : `servers that are away for ${duration(removeAfterMs)} are removed; voters only if the quorum shrinks`;
