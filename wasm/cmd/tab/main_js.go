@@ -3,16 +3,12 @@ package main
 import (
 	"encoding/json"
 	"syscall/js"
-	"time"
 
 	"tabraft/raft"
 	"tabraft/wasm/internal/browser"
 	"tabraft/wasm/tab"
 	"tabraft/wasm/tab/view"
 )
-
-// orphansDelay keeps the search for orphans from delaying the page's first commit.
-const orphansDelay = time.Second
 
 func main() {
 	host := js.Global().Get("tabraftHost")
@@ -34,7 +30,6 @@ func main() {
 	} else {
 		server, room, err := from.Open(p.observe)
 		p.open(server, tab.FailedState(room, err))
-		time.AfterFunc(orphansDelay, from.DeleteOrphans)
 	}
 	host.Call("up", browser.Func(func(batch js.Value) { p.handleBatch(batch.String()) }))
 	p.run()
