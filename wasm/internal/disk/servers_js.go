@@ -1,11 +1,11 @@
 package disk
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"math"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -90,7 +90,7 @@ func (d *Disk) Servers(room string) (own, archived []Server, err error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("servers of room %.80s: %w", room, err)
 	}
-	slices.SortStableFunc(all, func(a, b Server) int { return cmp.Compare(b.ChangedAt, a.ChangedAt) })
+	sort.SliceStable(all, func(i, j int) bool { return all[i].ChangedAt > all[j].ChangedAt })
 	for _, s := range all {
 		switch {
 		case s.isExpired():
@@ -139,7 +139,7 @@ func (d *Disk) choose(room string, own raft.ID, take func(Server) (bool, error),
 		if rank != nil {
 			ranks, rank = rank(candidates, free), nil
 		}
-		slices.SortStableFunc(candidates, func(a, b Server) int { return cmp.Compare(ranks[b.ID], ranks[a.ID]) })
+		sort.SliceStable(candidates, func(i, j int) bool { return ranks[candidates[i].ID] > ranks[candidates[j].ID] })
 		waits := false
 		for _, s := range candidates {
 			isFree, isExtra := slices.Contains(free, s), isNewExtra(s)
@@ -179,7 +179,9 @@ func sortCandidates(known []Server, own raft.ID) []Server {
 		}
 		return 2
 	}
-	return slices.SortedStableFunc(slices.Values(known), func(a, b Server) int { return rank(a) - rank(b) })
+	candidates := slices.Clone(known)
+	sort.SliceStable(candidates, func(i, j int) bool { return rank(candidates[i]) < rank(candidates[j]) })
+	return candidates
 }
 
 // Take acquires a server for this tab until the store is closed or the tab ends. It creates the server if s is new. It
