@@ -16,7 +16,9 @@ import "tabraft/raft/lineage"
 const fenceStep = 1 << 32
 
 // outranks reports whether all tokens of a history are higher than those that another has granted, or soon will.
-func outranks(r, other lineage.Record) bool { return r.Fence > other.Fence+other.Last.Index+fenceStep/2 }
+func outranks(r, other lineage.Record) bool {
+	return r.Fence > other.Fence+other.Last.Index+fenceStep/2
+}
 
 // outrank makes this history's tokens higher than those of another, and reports whether that needed a change.
 func (h *storedHistory) outrank(other lineage.Record) bool {
@@ -28,7 +30,9 @@ func (h *storedHistory) outrank(other lineage.Record) bool {
 }
 
 // mayBeJoinedBy reports whether a history need not wait for r to raise its tokens.
-func (r rival) mayBeJoinedBy(own lineage.Record) bool { return outranks(r.Record, own) || !r.raisesFence }
+func (r rival) mayBeJoinedBy(own lineage.Record) bool {
+	return outranks(r.Record, own) || !r.raisesFence
+}
 
 // fenceBase returns the base of the tokens in this server's copy of the store. The caller holds mu.
 func (p *ephemeralKeys) fenceBase(cluster uint64) uint64 {

@@ -20,6 +20,7 @@ func NewServer(cfg Config) (*Server, error) {
 	cfg.Seed = cmp.Or(cfg.Seed, rand.Uint64())
 	s := &Server{cfg: cfg, phase: stopped, id: cfg.Store.ID(), room: cfg.Room, settings: cfg.Settings,
 		slowClock: newSlowClock(cfg.Clock), lesson: &lesson{Teaching: view.DefaultTeaching}}
+	s.confirmed = decodeLink(cfg.StoredLink).room
 	s.presence.keys, s.presence.changed = maps.Collect(maps.All(cfg.Ephemeral)), cfg.EphemeralChanged
 	s.quorum.pending.Store(cfg.Quorum != "" && s.createdRoom())
 	if cfg.Name != "" {

@@ -133,7 +133,7 @@ func (p *Page) openRoom() (*disk.Disk, Config, error) {
 	}
 	return d, Config{
 		Room: room, Signal: p.Signal, Page: p.Base, Guest: !known.Made || known.Class, Name: name,
-		Kind: signaling.KindTab, Clock: browser.NewClock(),
+		Kind: signaling.KindTab, Clock: browser.NewClock(), StoredLink: known.Link,
 		Broadcaster: mesh.Browser{}, NoWebRTC: !mesh.HasWebRTC(), Settings: p.Settings, Logger: browser.Log{},
 		Offline: isOffline, Device: device, IsUnderTest: isTestBrowser(), HostWhenShared: known.HostWhenShared,
 	}, err

@@ -119,7 +119,7 @@ func (s *Server) changeRoom(link string) {
 		time.AfterFunc(retryPause, func() { s.changeRoom(link) })
 	}
 	s.mu.Lock()
-	s.room = room
+	s.room, s.confirmed = room, room
 	inc := s.inc
 	s.mu.Unlock()
 	if inc != nil {

@@ -15,6 +15,8 @@ import (
 //
 // A rotation is not an application's write, so a history that has it may join one that lacks it. But the two can meet
 // only under the new link. So a server whose link is newer than the one in its log writes it there.
+// Anybody with an old link can forge a newer one, so a link that a user has merely opened does not count. It must come
+// from a log: from one that this device had, or from that of a connected history.
 //
 // If both histories have rotated, each may have given its new link to somebody whom the other wanted to exclude. No
 // server can know whom, so the room reports a fork until a person makes another link. To notice that, the log has a
@@ -75,9 +77,27 @@ func (r linkRecord) replacing(old string) kv.Command {
 		Value: r.room.Fragment() + r.encodeRotations()}
 }
 
+func fingerprint(room client.Room) string { return room.Token()[:fingerprintLength] }
+
+// confirmedRoom returns the server's room, and whether its link is known to come from a log.
+func (s *Server) confirmedRoom() (room client.Room, isConfirmed bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.room, s.room == s.confirmed
+}
+
+// confirmRoom records that the server's link comes from a log, if it has one of that log's fingerprints.
+func (s *Server) confirmRoom(fingerprints []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if slices.Contains(fingerprints, fingerprint(s.room)) {
+		s.confirmed = s.room
+	}
+}
+
 // rotatedTo returns r after a rotation to the given room.
 func (r linkRecord) rotatedTo(room client.Room) linkRecord {
-	r.room, r.rotations = room, append(slices.Clip(r.rotations), room.Token()[:fingerprintLength])
+	r.room, r.rotations = room, append(slices.Clip(r.rotations), fingerprint(room))
 	return r
 }
 
@@ -99,7 +119,8 @@ func (r linkRecord) isSiblingOf(room client.Room) bool {
 // completeLink adds this server's own knowledge to a value of linkKey, and reports whether that has changed it.
 func (inc *incarnation) completeLink(stored string) (r linkRecord, changed bool) {
 	r = decodeLink(stored)
-	switch room := inc.s.currentRoom(); {
+	switch room, isConfirmed := inc.s.confirmedRoom(); {
+	case !isConfirmed:
 	case room.Newer(r.room):
 		r, changed = r.rotatedTo(room), true
 	case r.isSiblingOf(room) && !r.isForked:
@@ -121,12 +142,14 @@ func (inc *incarnation) knownLink() linkRecord {
 	return r
 }
 
-// compareLinks notices from a digest that the links have forked.
+// compareLinks learns from the rotations in another history's digest.
 func (inc *incarnation) compareLinks(d digest) {
 	if d.Rotations == "" || d.Cluster == 0 || d.Cluster == inc.s.cfg.Store.Cluster() {
 		return
 	}
-	own, other := inc.knownLink(), decodeLink(d.Rotations)
+	other := decodeLink(d.Rotations)
+	inc.s.confirmRoom(other.rotations)
+	own := inc.knownLink()
 	theirs := own.unknown(other.rotations)
 	if len(theirs) == 0 || len(other.unknown(own.rotations)) == 0 && !other.isForked {
 		return

@@ -90,3 +90,40 @@ func TestRotationBeforeTheHistoriesPartedIsNoFork(t *testing.T) {
 		}
 	})
 }
+
+func TestRestoredArchiveKeepsALaterLink(t *testing.T) {
+	t.Parallel()
+	withConflict(t, func(t *testing.T, p *deviceRoom, host, guest *device) {
+		must.Succeed(t, host.servers()[0].Choose(host.state().Conflicts[0].ID))
+		p.eventually("the host has an archive", func() bool { return len(host.state().Kept) > 0 })
+		p.reunite()
+		must.Succeed(t, host.servers()[0].NewLink())
+		newest := host.servers()[0].currentRoom()
+		guest.close()
+		must.Succeed(t, host.servers()[0].ForceNewCluster(host.state().Kept[0].ID))
+		time.Sleep(departureGap)
+		if link, _ := host.servers()[0].Map().Get(linkKey); decodeLink(link).room != newest {
+			t.Errorf("the restored history has the link %q", link)
+		}
+	})
+}
+
+func TestForgedLinkIsNotKept(t *testing.T) {
+	t.Parallel()
+	withDeviceRoom(t, view.QuorumHost, 1, func(t *testing.T, p *deviceRoom) {
+		host := p.devices[0]
+		genuine := host.rotateAlone(1, true)
+		for _, host.link = range []client.Room{p.room.RotateKey(), genuine.RotateKey()} {
+			host.continueAlone()
+			time.Sleep(departureGap)
+			host.close()
+			host.link = p.room
+			host.continueAlone()
+			time.Sleep(departureGap)
+			if host.servers()[0].currentRoom() != genuine || host.state().Room.NeedsNewLink {
+				t.Errorf("after a forged link, the room is %+v", host.state().Room)
+			}
+			host.close()
+		}
+	})
+}

@@ -108,6 +108,9 @@ func (h *DirStore) checkRoom(path string) error {
 	return nil
 }
 
+// StoredLink returns the value for Config.StoredLink.
+func (h *DirStore) StoredLink() string { return h.meta().Link }
+
 // NewestRoom returns the room with the newest key that this directory has stored.
 func (h *DirStore) NewestRoom() client.Room {
 	if stored, err := client.ParseFragment(h.meta().Link); err == nil && stored.Newer(h.Room) {

@@ -314,7 +314,7 @@ func runServer(ctx context.Context, o peerOptions, logger *slog.Logger, stdout i
 	server, err := tab.NewServer(tab.Config{
 		Room: store.Room, Signal: o.signal, Page: o.page, Kind: signaling.KindNative, Store: store,
 		Clock: node.NewSystemClock(), Logger: logger, Loopback: o.loopback, Quorum: view.QuorumKind(o.quorum),
-		Settings: o.settings, Ended: func(why error) { ended <- why },
+		StoredLink: store.StoredLink(), Settings: o.settings, Ended: func(why error) { ended <- why },
 		IsUnderTest: os.Getenv("TABRAFT_TEST_PEER") != "", // see www/e2e/grace.go
 		Observer: func(e view.Event) {
 			if o.calls != nil {

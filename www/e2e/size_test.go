@@ -15,7 +15,7 @@ import (
 // use the gzip size, which depends on the Go version.
 //
 // Each type that slices.SortFunc sorts adds about 2 kB, so the program uses sort.SliceStable where speed is no concern.
-const maxTabProgram = 1.67
+const maxTabProgram = 1.69
 
 func TestTabProgramIsSmall(t *testing.T) {
 	tier.Browser(t)
