@@ -53,7 +53,7 @@ export class ClusterLogs extends HTMLElement {
     this.#rows.forEach((row, i) => {
       const server = moment.servers[i]!;
       const role = standing({ ...server, cut: false }, i, name).at(-1)!;
-      row.drawServer(name(i), server, role.replace(/^for /, "voted "));
+      row.drawServer(name(i), server, role.replace(/^for /, "voted ").replace("pre-candidate", "pre-vote"));
       row.drawLog(server, indexes, (entry) => labels.get(entry.text) ?? entryText(entry));
     });
   }

@@ -101,7 +101,8 @@ export class RingNode {
     set(this.element, "data-alarm", server.alarm === true);
     say(this.#term, server.vacant ? "+" : term);
     say(this.#caption, term && "term");
-    set(this.element, "aria-description", server.description ?? `${server.name}, ${does[0] ?? ""}, term ${now.term}`);
+    const role = does[0] ?? standing(now, index, name)[0]; // screen readers get it even if the label is hidden
+    set(this.element, "aria-description", server.description ?? `${server.name}, ${role}, term ${now.term}`);
     const short = server.name.replace(/^.* (?=\D+$)/, ""); // "Swift Otter" becomes "Otter", but "Ann 2" stays whole
     this.#drawLabel([[server.name, short], does, [server.note ?? ""]], server.commands ?? []);
     // The accessible name contains the visible text, so that voice control can select the server by it.
