@@ -8,7 +8,7 @@ import (
 )
 
 // bugs.go: bugs that users can inject to see why a rule is needed. The cores stay correct; the simulator around them
-// drops stored state or alters messages.
+// drops stored state or alters messages. Switching a bug changes only what happens afterwards.
 
 const (
 	forgetVotes = iota
@@ -18,8 +18,11 @@ const (
 	bugCount
 )
 
+// toggle is something that a command switches on and off.
+type toggle struct{ name, label string }
+
 // bugs are the names for the command "bug", and their descriptions.
-var bugs = [bugCount]struct{ name, label string }{
+var bugs = [bugCount]toggle{
 	{"forget-votes", "A restarted server forgets its vote"},
 	{"commit-by-counting", "A leader commits every entry that a quorum has, whatever its term"},
 	{"read-at-once", "Reads are answered without checking with a quorum"},
@@ -27,7 +30,7 @@ var bugs = [bugCount]struct{ name, label string }{
 }
 
 func (w *World) bug(a args) {
-	i := slices.IndexFunc(bugs[:], func(f struct{ name, label string }) bool { return f.name == a.word(0) })
+	i := slices.IndexFunc(bugs[:], func(f toggle) bool { return f.name == a.word(0) })
 	if i < 0 {
 		panic(usagef("there is no bug %q: there are %s, %s, %s and %s", a.word(0), bugs[0].name, bugs[1].name,
 			bugs[2].name, bugs[3].name))

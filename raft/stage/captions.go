@@ -7,15 +7,15 @@ import (
 	"tabraft/raft"
 )
 
-// captions.go: the placeholders in a lesson's "pause" and "stuck" texts. They are filled from the state of the world,
-// so that the text is true however the student got there.
+// captions.go: the placeholders in a lesson's texts. They are filled from the state of the world, so that the text is
+// true however the student got there.
 
 var placeholders = map[string]func(*World) string{
-	// The leader of the newest term that had one, that term, and the servers whose votes it had received.
-	"{leader}": func(w *World) string { return serverName(w.leaders[w.lastLedTerm()].ID) },
-	"{term}":   func(w *World) string { return strconv.FormatUint(w.lastLedTerm(), 10) },
+	// The current or else the last leader, its term, and the servers whose votes it had received.
+	"{leader}": func(w *World) string { return serverName(w.leaders[w.leaderTerm()].ID) },
+	"{term}":   func(w *World) string { return strconv.FormatUint(w.leaderTerm(), 10) },
 	"{votes}": func(w *World) string {
-		term := w.lastLedTerm()
+		term := w.leaderTerm()
 		leader := w.leaders[term].ID
 		voters := w.names(func(h *host) bool { return w.received[voteKey{h.id, term}] == leader })
 		return enumerate(append(voters, "itself"))
@@ -26,10 +26,19 @@ var placeholders = map[string]func(*World) string{
 		return enumerate(w.names(func(h *host) bool { return w.diskHasEntry(&h.disk, last) }))
 	},
 	"{value}":   func(w *World) string { return w.valueAt(w.committed()) },
+	"{sender}":  func(w *World) string { return serverName(w.snapshotSender) },
 	"{refusal}": func(w *World) string { return w.lastRefusal },
 	"{discarded}": func(w *World) string {
 		return serverName(w.lastDiscard.server) + " has discarded " + w.lastDiscard.command
 	},
+}
+
+// leaderTerm returns the term of the current leader or, if no server leads, of the last one.
+func (w *World) leaderTerm() uint64 {
+	if h := w.currentLeader(); h != nil {
+		return h.seen.Term
+	}
+	return w.lastLedTerm()
 }
 
 // expand fills in the placeholders of a text.

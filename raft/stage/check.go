@@ -66,6 +66,7 @@ type committedEntry struct {
 	raft.Entry
 	committedIn uint64
 	state       []byte
+	isSkipped   bool // it is a retry that the state machine recognizes
 	eventRef
 }
 
@@ -97,18 +98,19 @@ type history struct {
 	prevTerms map[entryID]uint64      // the term of each entry's predecessor
 	commits   []committedEntry        // every committed entry
 	// These fields serve the goal conditions of lessons.
-	written       bool // a write has been confirmed to a client
-	leaderCrashes int  // how often the leader of the newest term was stopped
-	lastDiscard   discard
-	lastRefusal   string              // describes the last vote that was refused
-	received      map[voteKey]raft.ID // the votes that have reached their candidate
-	refusedVotes  map[refusedVote]bool
+	written        bool // a write has been confirmed to a client
+	leaderCrashes  int  // how often the leader of the newest term was stopped
+	lastDiscard    discard
+	lastRefusal    string              // describes the last vote that was refused
+	received       map[voteKey]raft.ID // the votes that have reached their candidate
+	refusals       map[refusal]bool
+	snapshotSender raft.ID // of the last snapshot that a server installed
 }
 
 func newHistory() history {
 	return history{leaders: map[uint64]serverEvent{}, votes: map[voteKey]serverEvent{},
 		entries:   map[entryID]raft.Entry{},
-		prevTerms: map[entryID]uint64{}, refusedVotes: map[refusedVote]bool{}, received: map[voteKey]raft.ID{}}
+		prevTerms: map[entryID]uint64{}, refusals: map[refusal]bool{}, received: map[voteKey]raft.ID{}}
 }
 
 // lastLedTerm returns the newest term that has had a leader, or 0.
@@ -129,7 +131,8 @@ func (w *World) addCommit(e raft.Entry, term uint64) {
 		h.Write(w.commits[n-1].state)
 	}
 	fmt.Fprintf(h, "%d %d %s", e.Index, e.Kind, e.Data)
-	w.commits = append(w.commits, committedEntry{e, term, h.Sum(nil), w.mark(`"commitIndex"`)})
+	isSkipped := !w.bugs[runTwice] && w.isDuplicateWrite(e)
+	w.commits = append(w.commits, committedEntry{e, term, h.Sum(nil), isSkipped, w.mark(`"commitIndex"`)})
 }
 
 // diskHasEntry reports whether a disk holds an entry, in its log or in its snapshot.
@@ -328,6 +331,8 @@ func (w *World) checkDurable(h *host, m raft.Message) {
 		w.checkVote(h, m.Term, h.id)
 	case m.Type == raft.RequestVoteReply && m.Reject:
 		w.noteRefusedVote(h, &m)
+	case m.Type == raft.AppendEntriesReply && m.Reject:
+		w.refusals[refusal{h.id, m.To, w.rejectionIn(&m).cause}] = true
 	case m.Type == raft.RequestVoteReply:
 		w.checkVote(h, m.Term, m.To)
 	case (m.Type == raft.AppendEntries || m.Type == raft.InstallSnapshot || m.Type == raft.TimeoutNow) &&
@@ -355,7 +360,7 @@ func (w *World) checkVote(h *host, term uint64, candidate raft.ID) {
 	vote := serverEvent{candidate, w.mark(`"type":"RequestVote"`)}
 	before, again := w.votes[key]
 	if again && before.ID != candidate {
-		if !w.bugs[forgetVotes] {
+		if !w.hasLostVotes {
 			w.fail(ruleElection, h, "S%d votes for S%d and for S%d in term %d", h.id, before.ID, candidate, term)
 		}
 		w.doubleVotes = append(w.doubleVotes, secondVote{key, before, vote})

@@ -89,7 +89,7 @@ func (w *World) answerWrites(h *host, e raft.Entry) {
 		case c.index == e.Index && c.term == e.Term:
 			w.written = true
 			w.note("raft", h, fmt.Sprintf("S%d confirms %s", h.id, e.Data))
-			w.repeated = w.repeated || !w.bugs[runTwice] && w.isDuplicateWrite(e.Index)
+			w.repeated = w.repeated || w.commits[e.Index-1].isSkipped
 			w.answer(h, c.op, "written")
 		default:
 			w.note("raft", h, fmt.Sprintf("S%d reports that the write was discarded", h.id))
@@ -155,7 +155,7 @@ func (w *World) answerReads(h *host) {
 // valueAt returns the state machine's value after the entry at index.
 func (w *World) valueAt(index uint64) string {
 	for i := index; i > 0; i-- {
-		if f := &w.commits[i-1]; f.Kind == raft.EntryCommand && (w.bugs[runTwice] || !w.isDuplicateWrite(i)) {
+		if f := &w.commits[i-1]; f.Kind == raft.EntryCommand && !f.isSkipped {
 			return string(f.Data)
 		}
 	}
@@ -270,10 +270,10 @@ func (w *World) answer(h *host, op int, text string) {
 	w.fail(ruleLinear, h, "%s", strings.TrimSuffix(verdict.Text, "."))
 }
 
-// isDuplicateWrite reports whether the committed entry at index duplicates an earlier committed write.
-func (w *World) isDuplicateWrite(index uint64) bool {
-	op, known := w.author[entryID{index, w.commits[index-1].Term}]
-	return known && slices.ContainsFunc(w.commits[:index-1], func(f committedEntry) bool {
+// isDuplicateWrite reports whether an entry that is about to be committed repeats a committed write.
+func (w *World) isDuplicateWrite(e raft.Entry) bool {
+	op, known := w.author[entryID{e.Index, e.Term}]
+	return known && slices.ContainsFunc(w.commits, func(f committedEntry) bool {
 		before, known := w.author[entryID{f.Index, f.Term}]
 		return known && before == op
 	})

@@ -136,12 +136,12 @@ var conditions = map[string]func(what string) condition{
 	"following": func(id string) condition {
 		return func(w *World) bool { h := w.host(number(id)); return w.isPresent(h) && !h.leads() }
 	},
-	// few: the servers that are up and connected are not a quorum.
-	"few": func(string) condition { return (*World).lacksQuorum },
+	// few: no server reaches a quorum.
+	"few": func(string) condition { return func(w *World) bool { return !w.hasQuorum() } },
 	// waits: a leader has a command that no quorum has stored, and it cannot reach one.
 	"waits": func(string) condition {
 		return func(w *World) bool {
-			return w.lacksQuorum() && w.countHosts(func(h *host) bool {
+			return !w.hasQuorum() && w.countHosts(func(h *host) bool {
 				return h.leads() && h.lastIsCommand() && !w.onQuorumOfDisks(h.seen.conf.Voters, h.lastEntry())
 			}) > 0
 		}
@@ -157,6 +157,24 @@ var conditions = map[string]func(what string) condition{
 	"refuses outdated": func(ids string) condition { return hasRefused(ids, outdatedLog) },
 	// refuses second 3 2: server 3 has refused its vote to server 2, because it has voted for a third server.
 	"refuses second": func(ids string) condition { return hasRefused(ids, votedForAnother) },
+	// conflicts 7 1: server 7 has rejected an AppendEntries of server 1, because its entry has another term.
+	"conflicts": func(ids string) condition { return hasRefused(ids, conflictingEntry) },
+	// outdated 3: every other server's log is more up-to-date than that of server 3.
+	"outdated": func(id string) condition {
+		return func(w *World) bool {
+			log := &w.host(number(id)).seen.log
+			return w.countHosts(func(h *host) bool { return compareLogs(&h.seen.log, log) > 0 }) == len(w.hosts)-1
+		}
+	},
+	// stores 5 t3: the log of server 5 has the command t3.
+	"stores": func(what string) condition {
+		id, command, _ := strings.Cut(what, " ")
+		return func(w *World) bool {
+			return slices.ContainsFunc(w.host(number(id)).seen.log.entries, func(e raft.Entry) bool {
+				return string(e.Data) == command
+			})
+		}
+	},
 	// unanswered 1: a read waits at server 1, whose value is out of date.
 	"unanswered": func(id string) condition {
 		return func(w *World) bool {
@@ -279,10 +297,10 @@ func parseCondition(text string) (condition, error) {
 	return nil, usagef("there is no condition %q", text)
 }
 
-// hasRefused returns the condition that the first of two servers has refused its vote to the second for this cause.
+// hasRefused returns the condition that the first of two servers has rejected a request of the second for this cause.
 func hasRefused(ids string, why cause) condition {
 	voter, candidate, _ := strings.Cut(ids, " ")
-	return func(w *World) bool { return w.refusedVotes[refusedVote{number(voter), number(candidate), why}] }
+	return func(w *World) bool { return w.refusals[refusal{number(voter), number(candidate), why}] }
 }
 
 func (h *host) leads() bool { return h != nil && h.core != nil && h.seen.Role == raft.Leader }
@@ -304,11 +322,6 @@ func (w *World) newestLeader() *host {
 }
 
 func (w *World) isPresent(h *host) bool { return h.core != nil && !w.isCutOff(h) }
-
-// lacksQuorum reports whether the servers that are up and connected are fewer than a quorum.
-func (w *World) lacksQuorum() bool {
-	return 2*w.countHosts(w.isPresent) <= len(w.hosts)
-}
 
 func (w *World) countHosts(is func(*host) bool) (n int) {
 	for _, h := range w.hosts {

@@ -6,8 +6,8 @@ import (
 	"unsafe"
 )
 
-// copy.go: copying a world, so that lookahead.go can try commands on it. Replaying the scenario would give a copy too,
-// but in a time that grows with the scenario's length.
+// copy.go: copying a world, for lookaheads and checkpoints. Replaying the scenario would give a copy too, but in a
+// time that grows with the scenario's length.
 //
 // raft.Core has no method that copies it, and no server needs one. Reflection copies whatever fields it has.
 

@@ -21,17 +21,32 @@ import (
 type learner struct {
 	t     *testing.T
 	story *Story
-	// page is the part of the last reply that the learner sees.
-	page struct {
-		Error, Stands, Stuck, Caption string
-		Done                          []bool
-		Step                          struct{ Label, Commands string }
-		Lights                        []struct{ Holds bool }
-	}
+	page  page
+	// seen has the moments of the current history that the learner has seen by playing there.
+	seen        []moment
 	did         []string
 	captions    []string
+	claims      int // the number of sentences that were compared with the cores
 	removedRule bool
 }
+
+// page is the part of a reply that the learner reads.
+type page struct {
+	Stands, Stuck, Caption, Why string
+	Hints                       []string
+	CaptionAt                   float64
+	Done                        []bool
+	Shared                      bool
+	Step                        pageAction
+	Lights                      []struct{ Holds bool }
+	Playground                  struct {
+		Extensions   []struct{ Name string }
+		ServerMoves  [][]pageAction
+		ClusterMoves []pageAction
+	}
+}
+
+type pageAction struct{ Label, Command string }
 
 func newLearner(t *testing.T, lesson int) *learner {
 	l := &learner{t: t, story: NewStory()}
@@ -40,14 +55,27 @@ func newLearner(t *testing.T, lesson int) *learner {
 	return l
 }
 
+// viewIn returns the view in a reply. The events are most of a reply, and decoding them would triple the time of these
+// tests.
+func viewIn(reply string) string {
+	view, _, _ := strings.Cut(reply[strings.LastIndex(reply, `"view":`)+len(`"view":`):len(reply)-1], `,"lesson":`)
+	return view
+}
+
 func (l *learner) read(reply string) {
-	// The events are most of a reply, and decoding them would triple the time of these tests.
-	state := "{" + reply[strings.LastIndex(reply, `"end":`):]
-	l.page.Error, l.page.Caption = "", ""
-	must.Succeed(l.t, json.Unmarshal([]byte(state), &l.page))
-	if l.page.Caption != "" {
+	view := viewIn(reply)
+	l.page = page{}
+	must.Succeed(l.t, json.Unmarshal([]byte(view), &l.page))
+	l.seen = slices.DeleteFunc(l.seen, func(m moment) bool { return m.at >= l.story.at })
+	l.seen = append(l.seen, moment{l.story.at, l.story.Text(), view})
+	if l.isAtCaption() {
 		l.captions = append(l.captions, l.page.Caption)
 	}
+	l.checkClaims()
+}
+
+func (l *learner) isAtCaption() bool {
+	return l.page.Caption != "" && l.page.CaptionAt == float64(l.story.at/tick)/1000
 }
 
 func (l *learner) failf(format string, args ...any) {
@@ -62,6 +90,7 @@ func (l *learner) call(verb string, at time.Duration, text string) {
 		}
 	}()
 	wasBroken := l.story.broken != nil
+	l.seen = slices.DeleteFunc(l.seen, func(m moment) bool { return m.at > at || verb == "back" })
 	l.read(l.story.Call(verb, float64(at)/1e6, text))
 	if l.story.broken == nil || wasBroken {
 		return
@@ -79,6 +108,9 @@ func (l *learner) act(commands string) {
 	for _, command := range strings.FieldsFunc(strings.ReplaceAll(commands, ", ", "\n"), isLineBreak) {
 		if d, isPlay := strings.CutPrefix(command, "play "); isPlay {
 			l.watch(duration(d))
+		} else if command == startOver {
+			l.did = append(l.did, startOver)
+			l.call("back", l.story.attempt.begin, "")
 		} else {
 			l.actAt(l.story.at, command)
 		}
@@ -108,11 +140,7 @@ func (l *learner) watch(d time.Duration) {
 
 // press presses the primary button.
 func (l *learner) press() {
-	if l.page.Step.Commands == startOver {
-		l.actAt(l.story.attempt.begin, "play 0s")
-	} else {
-		l.act(l.page.Step.Commands)
-	}
+	l.act(l.page.Step.Command)
 }
 
 func (l *learner) isFinished() bool { return !slices.Contains(l.page.Done, false) }
@@ -120,7 +148,7 @@ func (l *learner) isFinished() bool { return !slices.Contains(l.page.Done, false
 // isAtDeadEnd reports whether the button starts over although the lesson's next goal does not ask for that.
 func (l *learner) isAtDeadEnd() bool {
 	next := slices.Index(l.page.Done, false)
-	return l.page.Step.Commands == startOver && (l.page.Stuck != "" || !l.story.attempt.lesson.goals[next].again)
+	return l.page.Step.Command == startOver && (l.page.Stuck != "" || !l.story.attempt.lesson.goals[next].again)
 }
 
 // follow presses the primary button, with a pause before each press, until the lesson ends or reports a dead end. It
@@ -204,38 +232,38 @@ func stepsOf(t *testing.T, lesson int) (steps [][]string) {
 // learnerAt returns a learner who has repeated the commands of one of stepsOf.
 func learnerAt(t *testing.T, lesson int, step []string) *learner {
 	l := newLearner(t, lesson)
-	for i, command := range step {
-		if strings.HasPrefix(command, "rewind") {
-			l.actAt(l.story.attempt.begin, step[i+1])
-		} else if i == 0 || !strings.HasPrefix(step[i-1], "rewind") {
-			l.act(command)
-		}
+	for _, command := range step {
+		l.act(command)
 	}
 	return l
 }
 
 // At each step of each lesson, the learner makes one move in the picture and then follows the button. That ends at the
-// last goal, or with a sentence and "Start over". Correct Raft is never shown to violate safety.
+// last goal, or with a sentence and "Start over". Correct Raft is never shown to violate safety. All that the
+// page says on the way is true (claims_test.go), and does not depend on how one arrives (view_test.go).
 func TestButtonLeadsSomewhereAfterAnyMove(t *testing.T) {
 	tier.Once(t)
 	for _, lesson := range readLessons() {
 		t.Run(lesson.title, func(t *testing.T) {
 			t.Parallel()
-			var runs, finished, nowhere int
+			var runs, finished, nowhere, moments, claims int
 			for _, step := range stepsOf(t, lesson.number) {
 				for _, move := range learnerAt(t, lesson.number, step).moves() {
 					l := learnerAt(t, lesson.number, step)
 					l.act(move)
 					l.watch(100 * time.Millisecond)
 					runs++
+					moments += l.checkArrivals(2)
 					if !l.follow(100 * time.Millisecond) {
 						nowhere++
 					} else if l.isFinished() {
 						finished++
 					}
+					claims += l.claims
 				}
 			}
-			t.Logf("%d runs: %d finished, %d led nowhere", runs, finished, nowhere)
+			t.Logf("%d runs: %d finished, %d led nowhere; %d moments and %d claims compared", runs, finished, nowhere,
+				moments, claims)
 			if 2*finished < runs {
 				t.Errorf("only %d of %d runs finish, so the page gives up too easily", finished, runs)
 			}
@@ -259,6 +287,7 @@ func TestButtonLeadsSomewhereAfterFreePlay(t *testing.T) {
 					l.playFreely(random)
 					l.checkCutOffLabels()
 				}
+				l.checkArrivals(len(l.seen))
 				pause := time.Duration(20+random.IntN(300)) * time.Millisecond
 				if l.follow(pause) && !l.isFinished() {
 					l.press()
@@ -267,6 +296,7 @@ func TestButtonLeadsSomewhereAfterFreePlay(t *testing.T) {
 						l.failf("after Start over, the button does not finish the lesson")
 					}
 				}
+				l.checkArrivals(1)
 			}
 		})
 	}

@@ -7,7 +7,8 @@
 // world stops and explains why.
 //
 // Read world.go (time and network), host.go (one server), script.go (commands) and check.go (safety) first. story.go
-// adds rewinding, lesson.go and attempt.go the lessons, and events.go and reply.go the JSON for the page.
+// adds rewinding, lesson.go and attempt.go the lessons, and playground.go free play. The page draws what events.go
+// records, and says what view.go computes.
 //
 // # The commands
 //
@@ -94,6 +95,8 @@
 //	                   at once. Joint consensus exists to prevent this
 //	bug NAME [off]     injects a bug: forget-votes, commit-by-counting,
 //	                   read-at-once, run-twice (bugs.go)
+//	extension NAME [off]
+//	                   switches prevote, checkquorum or stickiness on all servers
 //	status [1 2]
 //	log [1 2]          entries as index/term and content; || ends the committed part
 //

@@ -100,7 +100,7 @@ func bootstrapDisk(c raft.Configuration) raft.Stored {
 func (w *World) start(h *host) {
 	st := raft.Stored{HardState: h.disk.HardState, Snapshot: h.disk.Snapshot, Entries: slices.Clone(h.disk.Entries)}
 	if w.bugs[forgetVotes] {
-		st.HardState.Vote = raft.None
+		st.HardState.Vote, w.hasLostVotes = raft.None, true
 	}
 	h.seed += 1000
 	h.cfg.Rand = rand.New(rand.NewPCG(h.seed, h.seed))
@@ -169,7 +169,7 @@ func (w *World) ready(h *host) (raft.Ready, bool) {
 	}
 	if rd.Snapshot != nil {
 		w.checkRestored(h, rd.Snapshot)
-		h.seen.applied = rd.Snapshot.Index
+		h.seen.applied, w.snapshotSender = rd.Snapshot.Index, h.seen.Leader
 	}
 	for _, e := range append(w.countedEntries(h), rd.Committed...) {
 		w.apply(h, e)

@@ -8,7 +8,7 @@ import (
 
 // label describes a command's action (not its outcome) in a few words, and returns the server if the command concerns
 // exactly one. It returns "" for commands that only print or only let the simulation proceed.
-func (a args) label() (what string, server raft.ID) {
+func (w *World) label(a args) (what string, server raft.ID) {
 	of := strings.Join(a.words, ", S")
 	if len(of) == 1 {
 		server = raft.ID(of[0] - '0')
@@ -28,9 +28,19 @@ func (a args) label() (what string, server raft.ID) {
 			return "rule restored", raft.None
 		}
 		return "rule removed", raft.None
+	case "extension":
+		if a.has("off") {
+			return a.word(0) + " switched off", raft.None
+		}
+		return a.word(0) + " switched on", raft.None
+	case "join":
+		return "S" + of + " started", server
 	case "crash":
 		return "S" + of + " stopped", server
 	case "tick":
+		if w.host(server).leads() {
+			return "S" + of + " sends heartbeats", server
+		}
 		return "timeout on S" + of, server
 	case "cut":
 		return "S" + of + " cut off", server

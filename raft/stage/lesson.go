@@ -30,10 +30,13 @@ import (
 //	next:      for the goal above it: [condition] and the label of the primary button, and below it its commands
 //	pause:     for the goal above it: the page pauses when it is reached, and shows this caption (captions.go)
 //	hint:      for the goal above it; each hint says more than the one before
+//	else:      for the "hint" or "why" above it: the general rule, shown while that item's condition does not hold
 //	stuck:     [condition] and a text, for the goal above it: what the student can learn from this dead end
 //	do:        the label of a button for experiments after the last goal, and below it the commands that it runs
 //	real:      what to try with real tabs
 //	steps:     commands that reach all goals, for the test
+//
+// A "hint" or "why" that says what a certain server has or does begins with the [condition] under which that is true.
 //
 // Texts name the servers by the numbers that commands use, starting at S1. The page displays the names starting at S0,
 // as the lab does.
@@ -62,7 +65,7 @@ type question struct {
 	text        string
 	choices     []string
 	right       int
-	why         string
+	why         statement
 	revealAfter int
 }
 
@@ -71,11 +74,33 @@ type goal struct {
 	text    string
 	when    []condition
 	again   bool // the student must restart the scenario for this goal
-	hints   []string
+	hints   []statement
 	pause   string // the caption for the moment when the goal is reached, or ""
 	moves   []move // the first whose conditions hold is offered
 	picture string
 	stuck   []goal // explanations of dead ends, which lookahead.go finds
+}
+
+// statement is a text that is true while its conditions hold, and the text for all other times.
+type statement struct {
+	goal
+	otherwise string
+}
+
+// in returns the text that is true in a world, which may be "".
+func (s *statement) in(w *World) string {
+	if s.holds(w) {
+		return w.expand(s.text)
+	}
+	return s.otherwise
+}
+
+// general returns the text that is true in every run.
+func (s *statement) general() string {
+	if len(s.when) == 0 {
+		return s.text
+	}
+	return s.otherwise
 }
 
 // action is a button that runs commands.
@@ -115,12 +140,12 @@ func readLessons() []lesson {
 // keys are the keys of a lesson's items.
 var keys = []string{
 	"title", "text", "question", "wrong", "right", "why", "start", "still", "goal", "again", "hint", "stuck",
-	"pause", "picture", "next", "do", "real", "steps",
+	"pause", "picture", "next", "do", "real", "steps", "else",
 }
 
 func parseLesson(text string) (lesson, error) {
 	var l lesson
-	var key string
+	var key, previous string
 	var lines []string
 	for line := range strings.Lines(text + "\ntitle:") {
 		line = strings.TrimSpace(line)
@@ -131,10 +156,10 @@ func parseLesson(text string) (lesson, error) {
 			}
 			continue
 		}
-		if err := l.add(key, lines); err != nil {
+		if err := l.add(key, previous, lines); err != nil {
 			return l, err
 		}
-		key, lines = next, nil
+		previous, key, lines = key, next, nil
 		if first = strings.TrimSpace(first); first != "" {
 			lines = []string{first}
 		}
@@ -142,7 +167,8 @@ func parseLesson(text string) (lesson, error) {
 	return l, nil
 }
 
-func (l *lesson) add(key string, lines []string) error {
+// add adds an item. previous is the key of the item before it.
+func (l *lesson) add(key, previous string, lines []string) (err error) {
 	text := strings.Join(lines, " ")
 	q := &l.question
 	switch key {
@@ -169,7 +195,14 @@ func (l *lesson) add(key string, lines []string) error {
 		}
 		q.choices = append(q.choices, text)
 	case "why":
-		q.why, q.revealAfter = text, len(l.goals)
+		q.revealAfter = len(l.goals)
+		q.why, err = parseStatement(text)
+	case "else":
+		if hints := l.goals[len(l.goals)-1].hints; previous == "hint" {
+			hints[len(hints)-1].otherwise = text
+		} else {
+			q.why.otherwise = text
+		}
 	case "start":
 		l.start = strings.Join(lines, "\n")
 	case "goal", "again", "still", "stuck":
@@ -191,7 +224,9 @@ func (l *lesson) add(key string, lines []string) error {
 		l.actions = append(l.actions, action{lines[0], strings.Join(lines[1:], "\n")})
 	case "hint":
 		its := &l.goals[len(l.goals)-1]
-		its.hints = append(its.hints, text)
+		hint, err := parseStatement(text)
+		its.hints = append(its.hints, hint)
+		return err
 	case "pause":
 		l.goals[len(l.goals)-1].pause = text
 	case "real":
@@ -199,7 +234,16 @@ func (l *lesson) add(key string, lines []string) error {
 	case "steps":
 		l.steps = lines
 	}
-	return nil
+	return err
+}
+
+// parseStatement reads a text that may begin with conditions in brackets.
+func parseStatement(text string) (statement, error) {
+	if !strings.HasPrefix(text, "[") {
+		return statement{goal: goal{text: text}}, nil
+	}
+	g, err := parseGoal(text)
+	return statement{goal: g}, err
 }
 
 // parseGoal reads conditions in brackets, and the text after them.

@@ -30,7 +30,7 @@ func try(t *testing.T, number int, steps []string) *Story {
 // take runs one step of a lesson that began at the given time.
 func (s *Story) take(step string, begin time.Duration) {
 	if step == "back" {
-		_, _ = s.Do(begin, "play 0s") // like the page's "Start over" button
+		s.StartOver(begin)
 		return
 	}
 	_, _ = s.Do(s.at, step)
@@ -55,20 +55,20 @@ func TestLessonsCanBeSolved(t *testing.T) {
 	for _, l := range lessons {
 		t.Run(l.title, func(t *testing.T) {
 			solved := try(t, l.number, l.steps)
-			if slices.Contains(solved.attempt.done, false) {
-				t.Errorf("the steps reach %v", solved.attempt.done)
+			if slices.Contains(solved.attempt.done(), false) {
+				t.Errorf("the steps reach %v", solved.attempt.done())
 			}
 			if l.question.revealAfter == 0 {
 				t.Error("its answer is shown before people have seen it: \"why\" belongs below the goal that shows it")
 			}
 			begun := try(t, l.number, nil)
 			idle := fmt.Sprintf("play %s", max(2*time.Second, solved.at-begun.at))
-			if s := try(t, l.number, []string{idle}); slices.Contains(s.attempt.done, true) {
-				t.Errorf("doing nothing reaches %v", s.attempt.done)
+			if s := try(t, l.number, []string{idle}); slices.Contains(s.attempt.done(), true) {
+				t.Errorf("doing nothing reaches %v", s.attempt.done())
 			}
 			half := len(l.steps) / 2
 			for _, part := range [][]string{l.steps[:half], l.steps[half:]} {
-				if s := try(t, l.number, part); s.attempt.done[len(l.goals)-1] {
+				if s := try(t, l.number, part); s.attempt.done()[len(l.goals)-1] {
 					t.Errorf("the last goal is reached by %q alone", part)
 				}
 			}
@@ -85,8 +85,8 @@ func TestLessonsWaitForSlowReaders(t *testing.T) {
 			s := try(t, l.number, nil)
 			from := s.at
 			s.read(text)
-			if slices.Contains(s.attempt.done, true) {
-				t.Errorf("reading alone reaches %v", s.attempt.done)
+			if slices.Contains(s.attempt.done(), true) {
+				t.Errorf("reading alone reaches %v", s.attempt.done())
 			}
 			for i, step := range l.steps {
 				oneButton := i > 0 && slices.ContainsFunc(l.actions, func(a action) bool { return strings.Contains(a.commands, l.steps[i-1]+"\n"+step) })
@@ -95,11 +95,21 @@ func TestLessonsWaitForSlowReaders(t *testing.T) {
 				}
 				s.take(step, from)
 			}
-			if slices.Contains(s.attempt.done, false) {
-				t.Errorf("the steps reach %v", s.attempt.done)
+			if slices.Contains(s.attempt.done(), false) {
+				t.Errorf("the steps reach %v", s.attempt.done())
 			}
 		})
 	}
+}
+
+// callForCaption executes a request, and returns the caption at which the page then pauses, if any.
+func (s *Story) callForCaption(verb string, at time.Duration, text string) string {
+	before := s.at
+	s.Call(verb, float64(at)/1e6, text)
+	if s.at == before || s.attempt.captionAt != s.at {
+		return ""
+	}
+	return s.attempt.caption
 }
 
 // read advances the time as the page does while the student is reading.
@@ -124,7 +134,7 @@ func TestAnyTwoCandidatesSplitTheVote(t *testing.T) {
 			if _, err := s.Do(s.at, fmt.Sprint("tick ", b)); err != nil || s.attempt.waitReason() != "" {
 				t.Errorf("with S%d and S%d: %q, %v", a, b, s.attempt.waitReason(), err)
 			}
-			if _, err := s.Do(s.at, "play 40ms"); err != nil || !s.attempt.done[0] {
+			if _, err := s.Do(s.at, "play 40ms"); err != nil || !s.attempt.done()[0] {
 				t.Errorf("S%d and S%d do not split the vote (%v)", a, b, err)
 			}
 			for _, id := range []int{a, b} {
@@ -132,7 +142,7 @@ func TestAnyTwoCandidatesSplitTheVote(t *testing.T) {
 					t.Errorf("after S%d and S%d, S%d is shown as a %s with the votes %b", a, b, id, is.role, is.votes)
 				}
 			}
-			if _, err := s.Do(s.at, "play 3s"); err != nil || !s.attempt.done[1] {
+			if _, err := s.Do(s.at, "play 3s"); err != nil || !s.attempt.done()[1] {
 				t.Errorf("after S%d and S%d nobody leads (%v)", a, b, err)
 			}
 		}
@@ -200,16 +210,14 @@ func TestLessonsPause(t *testing.T) {
 			if d, ok := strings.CutPrefix(step, "play "); ok {
 				verb, end = "play", s.at+duration(d)
 			} else if step == "back" {
-				at, step = s.attempt.begin, "play 0s"
+				verb = "back"
 			}
 			for first := true; first || verb == "play" && s.at < end && s.broken == nil; first = false {
 				if verb == "play" {
 					step = (end - s.at).String()
 				}
-				var reply struct{ Caption string }
-				must.Succeed(t, json.Unmarshal([]byte(s.Call(verb, float64(at)/1e6, step)), &reply))
-				if reply.Caption != "" {
-					got = append(got, reply.Caption)
+				if caption := s.callForCaption(verb, at, step); caption != "" {
+					got = append(got, caption)
 				}
 			}
 		}
@@ -237,8 +245,8 @@ func TestLowestNumberDoesNotLeadNext(t *testing.T) {
 func TestLeaderStoppedBeforeWrite(t *testing.T) {
 	steps := []string{"crash 1", "play 500ms", "propose leader x=1", "play 80ms", "crash leader", "play 500ms"}
 	for n, want := range map[int][]bool{2: {false, false, false, false}, 4: {true, false, false, false}, 6: {true, true, true, false}} {
-		if s := try(t, 3, steps[:n]); !slices.Equal(s.attempt.done, want) {
-			t.Errorf("after %q the goals are %v", steps[:n], s.attempt.done)
+		if s := try(t, 3, steps[:n]); !slices.Equal(s.attempt.done(), want) {
+			t.Errorf("after %q the goals are %v", steps[:n], s.attempt.done())
 		}
 	}
 }
@@ -263,8 +271,8 @@ func TestStartOver(t *testing.T) {
 		{9, []string{"tick 5", "play 100ms"}, []bool{true, false}},
 		{9, readLessons()[8].steps, []bool{false, false}},
 	} {
-		if s := try(t, c.lesson, append(slices.Clone(c.steps), "back")); !slices.Equal(s.attempt.done, c.want) {
-			t.Errorf("lesson %d after %q: the goals are %v", c.lesson, c.steps, s.attempt.done)
+		if s := try(t, c.lesson, append(slices.Clone(c.steps), "back")); !slices.Equal(s.attempt.done(), c.want) {
+			t.Errorf("lesson %d after %q: the goals are %v", c.lesson, c.steps, s.attempt.done())
 		}
 	}
 }
@@ -279,17 +287,23 @@ func TestGoalsFollowTheHistory(t *testing.T) {
 		{80 * time.Millisecond, []bool{true, false, false, false}},
 		{5 * time.Millisecond, []bool{false, false, false, false}},
 	} {
-		reply := s.Call("run", float64(s.attempt.begin+c.after)/1e6, "crash 2")
-		if !slices.Equal(s.attempt.done, c.want) || !strings.Contains(reply, `"caption":""`) {
-			t.Errorf("at %v the goals are %v, and the caption is %q", c.after, s.attempt.done, s.attempt.caption)
+		caption := s.callForCaption("run", s.attempt.begin+c.after, "crash 2")
+		if !slices.Equal(s.attempt.done(), c.want) || caption != "" {
+			t.Errorf("at %v the goals are %v, and the caption is %q", c.after, s.attempt.done(), caption)
 		}
 	}
 }
 
+// A rewind shows the goals as they were. The history that reached them all is kept, and so is the branch with it.
 func TestFinishedLessonStaysFinishedAfterARewind(t *testing.T) {
 	s := try(t, 10, readLessons()[9].steps)
-	if _, err := s.Do(s.attempt.begin+time.Millisecond, "heal"); err != nil || s.attempt.nextGoal() >= 0 {
-		t.Errorf("the goals are %v (%v)", s.attempt.done, err)
+	if past := s.earlier(s.attempt.begin); past.attempt.reached != 0 || s.attempt.nextGoal() >= 0 {
+		t.Errorf("the goals are %v at the beginning, and %v at the end", past.attempt.done(), s.attempt.done())
+	}
+	_, err := s.Do(s.attempt.begin, "heal")
+	must.Succeed(t, err)
+	if err := s.GoBackTo(0); err != nil || s.attempt.nextGoal() >= 0 {
+		t.Errorf("the goals are %v (%v)", s.attempt.done(), err)
 	}
 }
 

@@ -1,8 +1,6 @@
 package stage
 
 import (
-	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -20,56 +18,71 @@ const (
 	lookaheadPause = 50 * time.Millisecond
 )
 
-// detour is what the page shows if the lesson's own actions do not reach the next goal.
-type detour struct {
-	reason string
-	action action
+// verdict says whether the lesson's own actions reach the next goal.
+type verdict int
+
+const (
+	onPath      verdict = iota + 1
+	needsQuorum         // they do once enough voters are back
+	deadEnd
+)
+
+// outlook is the verdict for one moment of the current history.
+type outlook struct {
+	at time.Duration
+	verdict
 }
 
-// situation is the part of a story whose change, while time passes, calls for another lookahead. Heartbeats leave it as
-// it is, so an idle lesson costs nothing.
+// situation is the part of a world whose change calls for another lookahead. Heartbeats leave it as it is, so an idle
+// lesson costs nothing. Every moment gets the verdict for the last change before it, however it was reached.
 type situation struct {
-	nextGoal int
-	servers  [maxServers]raft.View
+	actions int
+	servers [maxServers]raft.View
 }
 
-func (s *Story) situation() situation {
-	now := situation{nextGoal: s.attempt.nextGoal()}
-	for i, h := range s.hosts {
+func (w *World) situation() situation {
+	now := situation{actions: w.actions}
+	for i, h := range w.hosts {
 		now.servers[i] = h.seen.View
 		now.servers[i].Deadline = 0
 	}
 	return now
 }
 
-// lookAhead finds out whether the student needs a detour.
-func (s *Story) lookAhead() {
-	a := &s.attempt
-	a.detour = detour{}
-	if a.nextGoal() < 0 || len(s.hosts) < a.servers {
-		return
+// lookAhead returns the verdict for the moment at a time.
+func (s *Story) lookAhead(at time.Duration) verdict {
+	if s.outlook.verdict == 0 || s.outlook.at != at {
+		s.outlook = outlook{at, s.earlier(at).judge()}
 	}
-	if next := a.nextAction(s.World); next == startOverAction || s.leadsToGoal(next.commands) {
-		return
+	return s.outlook.verdict
+}
+
+// judge returns the verdict for the story's last moment, at which a goal must be left.
+func (s *Story) judge() verdict {
+	if next := s.attempt.nextAction(s.World); next == startOverAction || s.leadsToGoal(next.commands) {
+		return onPath
 	}
-	if regain := s.regainQuorum(); regain.reason != "" && s.leadsToGoal(regain.action.commands) {
-		a.detour = regain
-		return
+	if reason, regain := s.regainQuorum(); reason != "" && s.leadsToGoal(regain.commands) {
+		return needsQuorum
 	}
-	a.detour = detour{"From here, the lesson's steps no longer lead to its goal. Start over, or experiment further.",
-		startOverAction}
-	for _, explanation := range a.lesson.goals[a.nextGoal()].stuck {
-		if explanation.holds(s.World) {
-			a.detour.reason = s.expand(explanation.text)
+	return deadEnd
+}
+
+// deadEndReason explains why a goal is out of reach.
+func (g *goal) deadEndReason(w *World) string {
+	for _, explanation := range g.stuck {
+		if explanation.holds(w) {
+			return w.expand(explanation.text)
 		}
 	}
+	return "From here, the lesson's steps no longer lead to its goal. Start over, or experiment further."
 }
 
 // leadsToGoal reports whether one press of a button with these commands, and then following the primary button,
 // reaches the next goal.
 func (s *Story) leadsToGoal(first string) bool {
 	w, a := s.fork(), s.attempt
-	a.done, w.afterInput = slices.Clone(a.done), a.evaluate
+	w.afterInput = a.evaluate
 	goal, end := a.nextGoal(), w.at+lookaheadTime
 	for commands, presses := first, 0; commands != startOver; commands = a.nextAction(w).commands {
 		if commands != "" {
@@ -80,14 +93,14 @@ func (s *Story) leadsToGoal(first string) bool {
 			break
 		}
 		err := w.runAll(commands)
-		if err == nil && !a.done[goal] && a.waitReason() == "" {
+		if err == nil && a.reached == goal && a.waitReason() == "" {
 			_, err = w.Run(playText(lookaheadPause))
 		}
-		if err != nil || a.done[goal] {
+		if err != nil || a.reached > goal {
 			break
 		}
 	}
-	return a.done[goal]
+	return a.reached > goal
 }
 
 // runAll runs commands, one per line, until one fails.
@@ -98,42 +111,4 @@ func (w *World) runAll(commands string) error {
 		}
 	}
 	return nil
-}
-
-// regainQuorum returns the detour that brings back enough servers for a quorum. It is zero if there is a quorum.
-func (w *World) regainQuorum() detour {
-	var stopped, cutOff, both []*host
-	for _, h := range w.hosts {
-		switch {
-		case h.core == nil && w.isCutOff(h):
-			both = append(both, h)
-		case h.core == nil:
-			stopped = append(stopped, h)
-		case w.isCutOff(h):
-			cutOff = append(cutOff, h)
-		}
-	}
-	verb, away := "Bring back", slices.Concat(stopped, cutOff, both)
-	quorum := len(w.hosts)/2 + 1
-	missing := quorum - (len(w.hosts) - len(away))
-	switch {
-	case missing <= 0:
-		return detour{}
-	case len(stopped) >= missing:
-		verb = "Restart"
-	case len(cutOff) >= missing:
-		verb, away = "Reconnect", cutOff
-	}
-	var names, commands []string
-	for _, h := range away[:missing] {
-		names = append(names, serverName(h.id))
-		if h.core == nil {
-			commands = append(commands, fmt.Sprintf("restart %d", h.id))
-		}
-		if w.isCutOff(h) {
-			commands = append(commands, fmt.Sprintf("heal %d", h.id))
-		}
-	}
-	reason := fmt.Sprintf("No quorum: elections and commits need %d of the %d servers.", quorum, len(w.hosts))
-	return detour{reason, action{verb + " " + enumerate(names), strings.Join(commands, "\n")}}
 }

@@ -22,7 +22,7 @@ func BenchmarkAction(b *testing.B) {
 					run(command)
 				}
 				for b.Loop() {
-					run("play 0s")
+					run("bug run-twice off") // an action that changes nothing
 				}
 			})
 		}

@@ -8,8 +8,8 @@ import (
 	"tabraft/raft"
 )
 
-// next.go: what the page shows for a lesson's current step. It depends only on the world and on the goals that are
-// reached, so it is also right after the student has acted in the picture instead.
+// next.go: a lesson's current step. It depends only on the world and on the goals that are reached, so it is also right
+// after the student has acted in the picture instead.
 
 // startOver is the command with which a lesson's button or steps return to its start.
 const startOver = "back"
@@ -27,9 +27,6 @@ func (a *attempt) nextAction(w *World) action {
 	next := a.nextGoal()
 	if next < 0 {
 		return action{}
-	}
-	if a.detour.reason != "" {
-		return a.detour.action
 	}
 	goals := a.lesson.goals
 	if w.broken != nil || goals[next].again && goals[next-1].holds(w) {
@@ -64,10 +61,13 @@ func (w *World) stoppedTarget(commands string) string {
 }
 
 // picture returns the name of the picture for the current step. A caption belongs to the step that it ends.
-func (a *attempt) picture() string {
+func (a *attempt) picture(w *World) string {
+	if a.lesson == nil {
+		return ""
+	}
 	picture := a.lesson.picture
 	for i, g := range a.lesson.goals {
-		if g.picture != "" && (a.done[i] || i > 0 && a.done[i-1] && a.caption == "") {
+		if g.picture != "" && (i < a.reached || i == a.reached && w.at > a.captionAt) {
 			picture = g.picture
 		}
 	}
@@ -98,24 +98,4 @@ func (w *World) jointTallies() (before, after tally) {
 		}
 	}
 	return before, after
-}
-
-// stepJSON describes the current step for the page.
-func (a *attempt) stepJSON(w *World) string {
-	o, next := object{'{'}, a.nextAction(w)
-	o.text("label", next.label)
-	o.text("commands", next.commands)
-	o.text("picture", a.picture())
-	var quorums []string
-	if leader := w.currentLeader(); leader != nil && leader.seen.conf.Joint() {
-		before, after := w.jointTallies()
-		for _, t := range []tally{before, after} {
-			q := object{'{'}
-			q.number("stored", t.stored)
-			q.number("voters", t.voters)
-			quorums = append(quorums, q.end())
-		}
-	}
-	o.raw("quorums", list(quorums))
-	return o.end()
 }

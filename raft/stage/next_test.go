@@ -22,21 +22,22 @@ func TestPrimaryButtonLeadsThroughEveryLesson(t *testing.T) {
 			s, random := try(t, l.number, nil), rand.New(rand.NewPCG(seed, 0))
 			var pressed, captions []string
 			call := func(verb string, at time.Duration, text string) {
+				before := s.at
 				reply := s.Call(verb, float64(at)/1e6, text)
 				if strings.Contains(reply, `"error":`) && s.broken == nil {
 					t.Fatalf("lesson %d, seed %d: %q fails after %q", l.number, seed, text, pressed)
 				}
-				if caption := s.attempt.caption; caption != "" {
+				if caption := s.attempt.caption; s.attempt.captionAt == s.at && s.at != before {
 					captions = append(captions, caption)
 					if strings.Contains(caption, "Joint") && !strings.Contains(reply, `"quorums":[{`) {
 						t.Errorf("seed %d: the pause at joint consensus shows no quorums", seed)
 					}
 				}
 			}
-			for rounds := 0; slices.Contains(s.attempt.done, false); rounds++ {
+			for rounds := 0; slices.Contains(s.attempt.done(), false); rounds++ {
 				if rounds > 1000 {
 					t.Fatalf("lesson %d, seed %d: %q reach only %v", l.number, seed, pressed[:min(9, len(pressed))],
-						s.attempt.done)
+						s.attempt.done())
 				}
 				next := s.attempt.nextAction(s.World)
 				if s.broken == nil && s.attempt.waitReason() == "" && (next.label == "" || random.IntN(2) == 0) {
@@ -44,7 +45,7 @@ func TestPrimaryButtonLeadsThroughEveryLesson(t *testing.T) {
 					call("play", s.at, (time.Duration(wait) * time.Millisecond).String())
 				} else if next.commands == startOver {
 					pressed = append(pressed, next.label)
-					call("run", s.attempt.begin, "play 0s")
+					call("back", s.attempt.begin, "")
 				} else {
 					pressed = append(pressed, next.label)
 					for command := range strings.SplitSeq(next.commands, "\n") {

@@ -19,7 +19,8 @@ const (
 	votedForItself
 	outdatedLog
 	hearsLeader
-	logMismatch
+	missingEntry
+	conflictingEntry
 )
 
 // rejection is a cause, and a sentence about it from the server to the sender of the request. The sentence names no
@@ -36,10 +37,10 @@ type replyKey struct {
 	term, index uint64
 }
 
-// refusedVote is a RequestVote that a voter has rejected.
-type refusedVote struct {
-	voter, candidate raft.ID
-	cause            cause
+// refusal is a RequestVote or an AppendEntries that a server has rejected.
+type refusal struct {
+	server, sender raft.ID
+	cause          cause
 }
 
 // noteRequest records why h would reject a request that is about to reach it.
@@ -106,10 +107,11 @@ func (s *checkedState) rejectionOfCandidate(m *raft.Message) rejection {
 
 func (s *checkedState) rejectionOfEntries(m *raft.Message) rejection {
 	if m.LogIndex > s.log.last() {
-		return rejection{logMismatch, fmt.Sprintf("I have no entry %d. My log ends at %d.", m.LogIndex, s.log.last())}
+		return rejection{missingEntry, fmt.Sprintf("I have no entry %d. My log ends at %d.", m.LogIndex, s.log.last())}
 	}
 	if term := s.log.term(m.LogIndex); term != 0 && term != m.LogTerm {
-		return rejection{logMismatch, fmt.Sprintf("My entry %d is of term %d, not %d.", m.LogIndex, term, m.LogTerm)}
+		return rejection{conflictingEntry,
+			fmt.Sprintf("My entry %d is of term %d, not %d.", m.LogIndex, term, m.LogTerm)}
 	}
 	return rejection{}
 }
@@ -117,7 +119,7 @@ func (s *checkedState) rejectionOfEntries(m *raft.Message) rejection {
 // noteRefusedVote records a RequestVoteReply that rejects, for the goals and captions of lessons.
 func (w *World) noteRefusedVote(voter *host, reply *raft.Message) {
 	cause := w.rejectionIn(reply).cause
-	w.refusedVotes[refusedVote{voter.id, reply.To, cause}] = true
+	w.refusals[refusal{voter.id, reply.To, cause}] = true
 	w.lastRefusal = fmt.Sprintf("S%d refuses to vote for S%d", voter.id, reply.To)
 	switch cause {
 	case votedForAnother:

@@ -7,21 +7,26 @@ import (
 
 // reply.go: the request and JSON reply protocol between a Story and www/src/simulator/stage.ts.
 
-// Call executes a request from the page at scenario time ms, in milliseconds, and returns the new events and the state
-// as JSON. For the verbs branch and lesson, ms is the branch's index or the lesson's id instead.
+// Call executes a request from the page at scenario time ms, in milliseconds, and returns the new events and the view
+// of the last moment as JSON. For the verbs branch, lesson and playground, ms is the branch's index, the lesson's id or
+// the number of servers instead. The verb look changes nothing, and returns only the view of the moment at ms.
 func (s *Story) Call(verb string, ms float64, text string) string {
 	before, known, at := s.World, len(s.events), time.Duration(ms*1000+0.5)*time.Microsecond
 	var out string
 	var err error
-	s.attempt.caption = ""
-	situation := s.situation()
 	switch verb {
+	case "look":
+		return `{"view":` + s.viewJSON(at) + "}"
 	case "play":
 		err = s.playUntilCaption(text)
 	case "run":
 		out, err = s.Do(at, text)
 	case "next":
 		out, err = s.Next()
+	case "back":
+		s.StartOver(at)
+	case "playground":
+		err = s.BeginPlayground(int(ms))
 	case "branch":
 		err = s.GoBackTo(int(ms))
 	case "lesson":
@@ -31,9 +36,6 @@ func (s *Story) Call(verb string, ms float64, text string) string {
 		err = s.OpenNamed(text)
 	case "open":
 		err = s.Open(text)
-	}
-	if verb != "play" || s.situation() != situation {
-		s.lookAhead()
 	}
 	if s.World != before { // after a replay, send only the events that differ
 		known = 0
@@ -55,22 +57,8 @@ func (s *Story) reply(from int, out string, err error, verb string) string {
 		o.text("error", err.Error())
 	}
 	o.text("text", s.Text())
-	o.raw("lights", s.properties())
-	o.raw("bugs", s.bugList())
 	o.raw("branches", s.branchList())
-	done := make([]string, len(s.attempt.done))
-	for i, d := range s.attempt.done {
-		done[i] = strconv.FormatBool(d)
-	}
-	o.raw("done", list(done))
-	o.text("stands", s.attempt.waitReason())
-	o.text("stuck", s.attempt.detour.reason)
-	if s.attempt.lesson != nil && len(s.hosts) >= s.attempt.servers { // a link may combine a lesson with any scenario
-		o.raw("step", s.attempt.stepJSON(s.World))
-	}
-	if verb == "play" || verb == "run" || verb == "next" {
-		o.text("caption", s.attempt.caption)
-	}
+	o.raw("view", s.viewJSON(s.at))
 	if verb == "lesson" && s.attempt.lesson != nil {
 		o.raw("lesson", s.attempt.json())
 	}
@@ -81,6 +69,7 @@ func (s *Story) reply(from int, out string, err error, verb string) string {
 		}
 		o.raw("lessons", texts(titles))
 		o.raw("numbers", list(numbers))
+		o.raw("stories", texts(storyNames()))
 	}
 	return o.end()
 }
@@ -98,7 +87,7 @@ func (a *attempt) json() string {
 	q.text("text", l.question.text)
 	q.raw("choices", texts(l.question.choices))
 	q.number("right", l.question.right)
-	q.text("why", l.question.why)
+	q.text("why", l.question.why.general())
 	q.number("seen", l.question.revealAfter)
 	o.raw("question", q.end())
 	var goals, actions []string
@@ -106,14 +95,10 @@ func (a *attempt) json() string {
 		its := object{'{'}
 		its.text("text", g.text)
 		its.bool("again", g.again)
-		its.raw("hints", texts(g.hints))
 		goals = append(goals, its.end())
 	}
 	for _, a := range l.actions {
-		action := object{'{'}
-		action.text("label", a.label)
-		action.text("commands", a.commands)
-		actions = append(actions, action.end())
+		actions = append(actions, a.json())
 	}
 	o.raw("goals", list(goals))
 	o.raw("actions", list(actions))
@@ -139,47 +124,6 @@ func (s *Story) servers() string {
 		o := object{'{'}
 		o.text("id", name)
 		o.text("name", "S"+name)
-		all = append(all, o.end())
-	}
-	return list(all)
-}
-
-// isRelevant reports whether a rule is one of Figure 3, or one about clients that applies to this scenario.
-func (s *Story) isRelevant(rule int) bool {
-	hasNumberedClients := len(s.last) > 0
-	switch rule {
-	case ruleReads:
-		return s.bugs[readAtOnce] && !hasNumberedClients
-	case ruleLinear:
-		return hasNumberedClients
-	}
-	return rule != ruleCore
-}
-
-// properties lists the rules that are relevant or violated, and whether each holds.
-func (s *Story) properties() string {
-	var all []string
-	for i, r := range rules {
-		holds := s.broken == nil || s.broken.Rule != r.name
-		if holds && !s.isRelevant(i) {
-			continue
-		}
-		o := object{'{'}
-		o.text("name", r.name)
-		o.text("text", r.text)
-		o.bool("holds", holds)
-		all = append(all, o.end())
-	}
-	return list(all)
-}
-
-func (s *Story) bugList() string {
-	var all []string
-	for i, f := range bugs {
-		o := object{'{'}
-		o.text("name", f.name)
-		o.text("label", f.label)
-		o.bool("on", s.bugs[i])
 		all = append(all, o.end())
 	}
 	return list(all)

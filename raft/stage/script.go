@@ -23,8 +23,9 @@ const (
 // script is the state of the command that is running.
 type script struct {
 	out            strings.Builder
-	quiet          bool // do not print messages
-	currentCommand args // the running command, until its note has been recorded
+	quiet          bool   // do not print messages
+	currentCommand args   // the running command, until its note has been recorded
+	did            string // the label of the running command
 }
 
 // usageError is an error in a command. Commands panic with it, and Run recovers.
@@ -44,13 +45,13 @@ var commands = map[string]func(*World, args){
 	"compact": (*World).compact, "read": (*World).read, "ask": (*World).ask,
 	"transfer": (*World).transfer, "hand-over": (*World).handOver,
 	"impose": (*World).impose, "storage": (*World).storage, "save": (*World).save, "bug": (*World).bug,
-	"status": (*World).status, "log": (*World).printLog,
+	"status": (*World).status, "log": (*World).printLog, "extension": (*World).extension,
 }
 
 // Run runs one command and returns its output. An invalid command returns an error, possibly after doing part of its
 // work. A safety violation returns a *Broken, after which the world accepts no more commands.
 func (w *World) Run(line string) (out string, err error) {
-	line = strings.Map(plainSpace, line)
+	line, w.did = strings.Map(plainSpace, line), ""
 	if comment, ok := strings.CutPrefix(strings.TrimSpace(line), "#"); ok {
 		w.note("test", nil, strings.TrimSpace(comment))
 		return "", nil

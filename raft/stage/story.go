@@ -1,7 +1,6 @@
 package stage
 
 import (
-	"slices"
 	"strings"
 	"time"
 
@@ -9,7 +8,7 @@ import (
 )
 
 // story.go: a world that can be rewound. Because the simulation is deterministic, acting at an earlier time means
-// replaying the commands up to that time and continuing from there.
+// replaying the commands up to that time (rewind.go) and continuing from there.
 
 const (
 	// maxBranches is how many branches a Story keeps. Beyond this limit the oldest branch is dropped.
@@ -21,15 +20,19 @@ const (
 // Story is a scenario: a world, and the commands that produced it.
 type Story struct {
 	*World
-	lines    []line
-	branches []branch
-	attempt  attempt
+	lines       []line
+	branches    []branch
+	attempt     attempt
+	checkpoints []checkpoint // in the order of time
+	outlook     outlook      // the result of the last lookahead
+	isCopy      bool         // it is a result of Story.earlier
 }
 
 // line is a command, and the scenario time at which it began.
 type line struct {
 	text string
 	from time.Duration
+	did  string // the action in a few words, or ""
 }
 
 // branch is a version of the scenario that the user has left by rewinding and acting differently.
@@ -37,6 +40,7 @@ type branch struct {
 	label string
 	at    time.Duration // when the current scenario diverged from this branch
 	lines []line
+	origin
 }
 
 // NewStory returns an empty scenario.
@@ -48,8 +52,10 @@ func (s *Story) Open(text string) error {
 	if len(text) > maxText {
 		return usagef("a scenario is limited to %d bytes, and this one has %d", maxText, len(text))
 	}
+	s.attempt.origin, text = cutOrigin(text)
 	s.replay(nil)
 	s.branches = nil
+	defer s.checkOwnership()
 	text = strings.ReplaceAll(strings.ReplaceAll(text, "\r\n", "\n"), "\r", "\n")
 	answer, comment := false, ""
 	for l := range strings.Lines(text + "\n") {
@@ -65,7 +71,7 @@ func (s *Story) Open(text string) error {
 		if answer = l != "" && (answer || l == "----"); l == "" || answer {
 			continue
 		}
-		if _, err := s.do(l); err != nil && s.broken == nil {
+		if err := s.redo(l); err != nil && s.broken == nil {
 			return err
 		}
 	}
@@ -78,15 +84,18 @@ func (s *Story) do(text string) (string, error) {
 	out, err := s.Run(text)
 	switch {
 	case err != nil && s.broken == nil && s.at > from:
-		s.replay(s.lines)
+		s.rebuild(s.lines, from)
 		return out, err
 	case s.at == from && !isComment(text):
 		return out, err
 	}
-	s.lines = append(s.lines, line{text, from})
+	s.lines = append(s.lines, line{text, from, s.did})
 	if n := len(s.lines) - 2; n >= 0 && isPlay(text) && isPlay(s.lines[n].text) {
 		s.lines = s.lines[:n+1]
 		s.lines[n].text = playText(s.at - s.lines[n].from)
+	}
+	if isPlay(text) {
+		s.takeCheckpoint()
 	}
 	return out, err
 }
@@ -97,26 +106,18 @@ func isComment(text string) bool { return strings.HasPrefix(text, "#") }
 
 func playText(d time.Duration) string { return "play " + d.String() }
 
-// Do runs a command at a scenario time. Any events after that time are kept as a branch. In a lesson, a command at the
-// time of its beginning starts over.
+// Do runs a command at a scenario time. Any events after that time are kept as a branch.
 func (s *Story) Do(at time.Duration, text string) (string, error) {
-	startsOver := s.startsOver(at)
 	switch {
-	case at >= s.at && !startsOver:
+	case at >= s.at:
 		return s.do(text)
 	case at < s.attempt.begin:
 		return "", errBeforeLesson
 	}
 	whole := *s
 	s.saveBranch(at)
-	if startsOver {
-		if s.attempt.nextGoal() < 0 {
-			s.attempt.done = make([]bool, len(s.attempt.done))
-		}
-		s.replay(s.attempt.setup) // a link may have brought other start commands
-	} else {
-		s.replay(s.upTo(at))
-	}
+	s.rewind(at)
+	s.checkOwnership()
 	from := s.at
 	out, err := s.do(text)
 	if err != nil && s.at == from {
@@ -141,7 +142,7 @@ func (s *Story) playUntilCaption(duration string) error {
 	if err != nil || d > maxDuration {
 		return usagef("%q is not a duration like 50ms or 2s", duration)
 	}
-	for end := s.at + d.Truncate(tick); s.at < end && s.attempt.caption == "" && err == nil; {
+	for from, end := s.at, s.at+d.Truncate(tick); s.at < end && s.attempt.captionAt <= from && err == nil; {
 		due, _ := s.next()
 		_, err = s.do(playText(min(due, end) - s.at))
 	}
@@ -156,6 +157,7 @@ func (s *Story) GoBackTo(i int) error {
 	b := s.branches[i]
 	s.branches = append(s.branches[:i:i], s.branches[i+1:]...)
 	s.saveBranch(b.at)
+	s.attempt.origin = b.origin
 	s.replay(b.lines)
 	return nil
 }
@@ -164,53 +166,22 @@ func (s *Story) GoBackTo(i int) error {
 func (s *Story) saveBranch(at time.Duration) {
 	var did []string
 	for _, l := range s.lines {
-		if a, err := parse(l.text); err == nil && l.from >= at {
-			if what, _ := a.label(); what != "" {
-				did = append(did, what)
-			}
+		if l.from >= at && l.did != "" {
+			did = append(did, l.did)
 		}
 	}
 	label := "no actions"
 	if len(did) > 0 {
 		label = strings.Join(did[:min(3, len(did))], ", ")
 	}
-	s.branches = append([]branch{{label, at, s.lines}}, s.branches[:min(len(s.branches), maxBranches-1)]...)
+	left := branch{label, at, s.lines, s.attempt.origin}
+	s.branches = append([]branch{left}, s.branches[:min(len(s.branches), maxBranches-1)]...)
 }
 
-// upTo returns the commands up to a scenario time. The last one may be shortened.
-func (s *Story) upTo(at time.Duration) []line {
-	n := 0
-	for n < len(s.lines) && (s.lines[n].from < at || s.lines[n].from == at && isComment(s.lines[n].text)) {
-		n++
-	}
-	lines := slices.Clone(s.lines[:n])
-	if n == 0 || n < len(s.lines) && s.lines[n].from == at || isComment(lines[n-1].text) {
-		return lines
-	}
-	last := &lines[n-1]
-	if lasts := at - last.from; isPlay(last.text) {
-		last.text = playText(lasts)
-	} else {
-		text, _, _ := strings.Cut(last.text, " @")
-		last.text = text + " @" + lasts.String()
-	}
-	return lines
-}
-
-// replay rebuilds the world from commands.
-func (s *Story) replay(lines []line) {
-	s.World, s.lines = New(), nil
-	s.afterInput = s.attempt.evaluate
-	s.attempt.forgetHistory()
-	for _, l := range lines {
-		s.do(l.text) // any error was reported when the command first ran
-	}
-	s.attempt.caption = "" // it has been shown before
-}
-
-// Text returns the commands, one per line.
+// Text returns the commands, one per line, after the origin of a lesson's history.
 func (s *Story) Text() string {
 	var b strings.Builder
+	b.WriteString(s.attempt.origin.text())
 	for _, l := range s.lines {
 		if !isComment(l.text) {
 			b.WriteString(l.text + "\n")
@@ -226,4 +197,13 @@ func (s *Story) OpenNamed(name string) error {
 		return usagef("there is no scenario %q", name)
 	}
 	return s.Open(string(text))
+}
+
+// storyNames returns the names of the scenarios in raft/testdata.
+func storyNames() (names []string) {
+	files, _ := testdata.Stories.ReadDir(".") // they are embedded
+	for _, file := range files {
+		names = append(names, strings.TrimSuffix(file.Name(), ".txt"))
+	}
+	return names
 }

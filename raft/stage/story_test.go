@@ -130,7 +130,7 @@ func TestReplayGivesSameEvents(t *testing.T) {
 			at := time.Duration(e.At*1000+0.5) * time.Microsecond
 			cut := openScenario(t, text)
 			cut.saveBranch(at)
-			cut.replay(cut.upTo(at))
+			cut.rewind(at)
 			if n := len(cut.events); !slices.Equal(cut.events, whole.events[:min(n, len(whole.events))]) || n <= i {
 				t.Fatalf("cut at %s, event %d of %d, it has %d events:\n%s", at, i, len(whole.events), n, cut.Text())
 			}
@@ -192,7 +192,7 @@ func TestInvalidCommandDoesNotEndScenario(t *testing.T) {
 		"stored 1", "stored 1 terms=()", "stored 1 terms=(3 1)", "deliver 99999", "deliver type=", "delay", "delay 1", "delay 1 x", "propose", "propose 1", "read", "partition", "partition x",
 		"cut", "cut 1-", "heal x", "bug", "bug x", "compact 1 99", "compact 1 0", "save 1 77", "transfer 1",
 		"reconfigure 1 voters=(", "restart 1",
-		"impose 1", "impose 1 voters=()", "crash 1 9", "propose leader x 9=", "elapse 999999h", "tick", "elapse", "run", "settle @", "settle @0s", "settle @x 1", "peer-down 1", "=", "( )", "@1s",
+		"impose 1", "impose 1 voters=()", "crash 1 9", "propose leader x 9=", "elapse 999999h", "tick", "elapse", "run", "settle @", "settle @0s", "settle @x 1", "peer-down 1", "extension", "extension x", "=", "( )", "@1s",
 	} {
 		out, err := s.Do(s.at, command)
 		if s.broken != nil {

@@ -23,8 +23,8 @@ const (
 	// With travel=fixed, the latencies of a server's links differ by fixedStep. Then any two candidates among four
 	// servers are each nearest to a different voter, and split the vote.
 	fixedStep = 2 * time.Millisecond
-	// maxInputs limits the number of inputs in a scenario. With five servers, that is a few minutes.
-	maxInputs = 100_000
+	// maxInputs limits the number of inputs in a scenario. With seven servers in the playground, that is half an hour.
+	maxInputs = 250_000
 	never     = time.Duration(1 << 62)
 )
 
@@ -43,13 +43,16 @@ type World struct {
 
 	at       time.Duration          // the scenario's clock
 	inputs   int                    // the number of inputs so far
+	inputAt  time.Duration          // when the last input happened
+	actions  int                    // the number of inputs that commands other than "play" have given
 	until    time.Duration          // when the running command must end, even if it is unfinished
 	arrivals map[link]time.Duration // when the last message of each link is due
 
 	afterInput func(*World) // called after each input
 
 	history
-	doubleVotes []secondVote
+	doubleVotes  []secondVote
+	hasLostVotes bool // a server has restarted without its vote
 	clientHistory
 	script
 	recorder
@@ -113,9 +116,12 @@ func (w *World) beginInput(at time.Duration) {
 	}
 	w.at = at
 	w.countInput()
-	// A crash needs no note, because it has its own event.
-	if what, server := w.currentCommand.label(); what != "" && w.currentCommand.name != "crash" {
-		w.note("person", w.host(server), what)
+	w.actions++
+	if what, server := w.label(w.currentCommand); what != "" {
+		w.did = what
+		if w.currentCommand.name != "crash" { // a crash has its own event
+			w.note("person", w.host(server), what)
+		}
 	}
 	w.currentCommand = args{} // one note per command
 }
@@ -128,6 +134,7 @@ func (w *World) countInput() {
 		panic(stopped{})
 	}
 	w.inputs++
+	w.inputAt = w.at
 }
 
 // errTooLong is the error of a scenario that has reached maxInputs.

@@ -152,6 +152,13 @@ func useLessons(t *testing.T, b *browser, site string) {
 	tb.eval("stage.pause()", nil)
 	wantAccessible(t, tb, "a lesson's details")
 
+	tb.find(".lessons summary").click()
+	tb.find(".lessons a").having("Playground").click()
+	wantSpoken(t, tb, "Playground. ")
+	wantStartAt(t, tb, "h1")
+	tb.eval("stage.pause()", nil)
+	wantAccessible(t, tb, "the playground")
+
 	// Shortcuts of one character work anywhere, until they are switched off.
 	const isLarge = `document.documentElement.hasAttribute("data-hall")`
 	tb.find("h1").click()

@@ -164,6 +164,7 @@ func TestPagesAreReadable(t *testing.T) {
 		{"learn/#lesson=8", ".goals"},
 		{"learn/#lesson=12", ".goals"},
 		{"learn/#lesson=130", ".goals"},
+		{"learn/#play=7", ".playground"},
 		{"lab/bugs/", ".trace, .panel h2"},
 		{"lab/exam/", ".choices button"},
 		{"docs/", "main h1"},

@@ -63,6 +63,7 @@ func playLesson(t *testing.T, tb *tab, name, check string) {
 			return nil
 		}
 		next.click()
+		tb.eval(`stage.run("")`, nil) // waits for the step's commands, until which the button keeps its label
 		return fmt.Errorf("the last step was %q", label)
 	})
 }

@@ -237,7 +237,7 @@ func TestEveryLessonOpensAndPlays(t *testing.T) {
 			func() { goTo(fmt.Sprintf("lesson=%d", id)) },
 			func() { goTo(fmt.Sprintf("lesson=%d&gap=1", id)) },
 			func() {
-				tb.find(".lessons summary").click()
+				tb.find(".lessons summary").nth(0).click()
 				tb.find(".lessons a").nth(i).click()
 			},
 		} {
@@ -286,7 +286,7 @@ func TestLessonAfterOtherMoves(t *testing.T) {
 			tb.find(".tasks").button(label).click()
 		}
 		tb.find("stage-scene .broken").wantText("Fresh reads")
-		waitTrue(t, tb, "a locked checkbox", spreadTimeout, `document.querySelector(".flaws :checked").disabled`)
+		waitTrue(t, tb, "a locked checkbox", spreadTimeout, `document.querySelector(".switches :checked").disabled`)
 		tb.find(".end .next").click()
 		tb.find(".which").wantText("Lesson 11")
 		var said string

@@ -153,7 +153,8 @@ func TestWalkThroughTheLessons(t *testing.T) {
 		ready: `document.querySelector(".which") !== null`,
 		actions: []string{
 			`await stage.lesson(pick(stage.numbers))`,
-			`await stage.open(pick(["#s=", "story=figure8", "#13", "lesson=999", "s=damaged"])).catch(() => {})`,
+			`await stage.open(pick(["#s=", "#play", "story=figure8", "#13", "lesson=999", "s=damaged"]))
+				.catch(() => {})`,
 			`await stage.open(await stage.link())`,
 			`await follow(pick(document.querySelectorAll(".lessons a")).hash)`,
 			`location.hash = "#1"; await follow("#" + pick([2, 3, 4]))`,

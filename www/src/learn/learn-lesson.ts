@@ -1,14 +1,16 @@
 // <learn-lesson> shows a lesson's text, question and goals, and checks off each goal when it is reached.
 //
-// Students guess first and then experiment. The answer is revealed after the goal that demonstrates it.
+// Students guess first and then experiment. The answer is revealed after the goal that demonstrates it. Whatever
+// depends on the run is drawn by `draw`, from the view of the moment.
 
-import { button, adaptToTouch, h, say, set } from "../ui/dom";
+import { button, adaptToTouch, drawOnce, h, say, set } from "../ui/dom";
 import { inDisplayOrder } from "../ui/choices";
 import { startAt } from "../ui/heading";
 import { gapOfLesson } from "../ui/progress";
 import { at } from "../ui/site";
 import { stepTime } from "../simulator/player";
-import type { Bug, Goal, Lesson, Opened } from "../simulator/stage";
+import type { Lesson, Opened } from "../simulator/stage";
+import { emptyView, type View } from "../simulator/view";
 
 export interface LessonContext {
   /** The lesson's position, from 1, and the number of lessons. */
@@ -32,7 +34,9 @@ export class LearnLesson extends HTMLElement {
   #goals: HTMLElement[] = [];
   #choices: HTMLButtonElement[] = [];
   #verdict = h("span");
+  #why = h("span");
   #explanation = h("p", { class: "why", role: "status" });
+  #shared = h("p", { class: "shared" });
   #nextLinks = h("div", { class: "end" });
   #hintButton = h("button");
   #hintText = h("p", { class: "hint", role: "status" });
@@ -52,7 +56,13 @@ export class LearnLesson extends HTMLElement {
   #scrollTimer = 0;
   /** What was last scrolled into view, until the student acts or scrolls. */
   #inView: HTMLElement[] = [];
-  #offered = { label: "", playing: false };
+  #view = emptyView;
+  #playing = false;
+  /** Tells the style sheet how high the question is, so that a phone keeps the picture above it. */
+  #questionSize = new ResizeObserver(([question]) => {
+    const height = question!.borderBoxSize[0]!.blockSize;
+    document.body.style.setProperty("--question-height", `${height}px`);
+  });
 
   connectedCallback(): void {
     for (const kind of ["pointerdown", "wheel", "keydown"])
@@ -71,6 +81,7 @@ export class LearnLesson extends HTMLElement {
       ),
     );
     this.#lesson = lesson;
+    this.#view = emptyView;
     this.#setAsking(lesson !== null);
     if (lesson) this.append(this.#tasks(lesson, context));
   }
@@ -92,7 +103,7 @@ export class LearnLesson extends HTMLElement {
         set(choices, "data-all", i === this.#guess && !choices.hasAttribute("data-all"));
         this.#guess = i;
         context.guessed(i);
-        this.#answer(false);
+        this.#drawAnswer();
       }),
     );
     this.#goals = lesson.goals.map(() => h("li", {}, h("span")));
@@ -100,19 +111,17 @@ export class LearnLesson extends HTMLElement {
     this.#explanation.hidden = true;
     this.#explanation.replaceChildren();
     this.#hintsShown = 0;
-    say(this.#hintText, "");
     this.#hintButton = button(
       "Hint",
       () => {
-        const { hints } = lesson.goals[this.#reached]!;
-        say(this.#hintText, adaptToTouch(hints[this.#hintsShown++ % hints.length]!));
-        if (hints.length > 1) say(this.#hintButton, "Another hint");
+        this.#hintsShown++;
+        this.#drawHint();
       },
       { class: "quiet" },
     );
-    this.#actions = lesson.actions.map(({ label, commands }, i) =>
+    this.#actions = lesson.actions.map(({ label, command }, i) =>
       button(label, () =>
-        context.run(this.#actions[i]!.getAttribute("aria-pressed") === "true" ? `${commands} off` : commands),
+        context.run(this.#actions[i]!.getAttribute("aria-pressed") === "true" ? `${command} off` : command),
       ),
     );
     choices.append(...inDisplayOrder(this.#choices, lesson.question.choices));
@@ -127,68 +136,104 @@ export class LearnLesson extends HTMLElement {
     this.#nextLinks.replaceChildren(
       context.nth < context.last
         ? h("a", { href: `#${context.nth + 1}`, class: "next" }, "Next lesson")
-        : h("a", { href: at("lab/bugs/"), class: "next" }, "Find the bug"),
+        : h("a", { href: "#play", class: "next" }, "Playground"),
+      ...(context.nth < context.last ? [] : [h("a", { href: at("lab/bugs/") }, "Find the bug")]),
       ...(gap > 0 ? [h("a", { href: at(`lab/#gap=${gap}`), title: `Gap ${gap} of the lab` }, "Implement it")] : []),
       ...(lesson.realTabs
         ? [h("a", { href: context.realTabs, class: "real", title: lesson.realTabs }, "In real tabs")]
         : []),
     );
-    const tasks = h(
+    this.#shared.replaceChildren(
+      "This run came with a link. To complete the lesson, ",
+      h("a", { href: `#${context.nth}` }, "take it yourself"),
+      ".",
+    );
+    const question = h("fieldset", {}, h("legend", {}, lesson.question.text), choices, this.#explanation);
+    this.#questionSize.disconnect();
+    this.#questionSize.observe(question, { box: "border-box" });
+    return h(
       "section",
       { class: "tasks", "aria-label": "Question and goals" },
-      h("fieldset", {}, h("legend", {}, lesson.question.text), choices, this.#explanation),
+      question,
       this.#stuck,
       this.#hintText,
       h("ul", { class: "goals", "aria-label": "Goals" }, ...this.#goals),
       this.#primary,
       h("div", { class: "actions" }, ...this.#actions, this.#startOver, this.#hintButton),
       this.#nextLinks,
+      this.#shared,
     );
-    this.goals(lesson.goals, "");
-    return tasks;
   }
 
-  /**
-   * Checks off the goals that are reached, and returns whether all of them are. Later goals stay hidden because they
-   * could give away the answer. The buttons for further experiments appear after the last goal. If the next
-   * goal has become unreachable, `stuck` explains why.
-   */
-  goals(goals: readonly Goal[], stuck: string): boolean {
-    const next = goals.findIndex((goal) => !goal.done);
+  /** Draws all that depends on the run. */
+  draw(view: View, playing: boolean): void {
+    if (!this.#lesson) return;
+    const isNewlyStuck = view.stuck !== "" && view.stuck !== this.#view.stuck,
+      wasRevealed = !this.#explanation.hidden,
+      before = this.#reached;
+    this.#view = view;
+    this.#playing = playing;
+    this.#reached = view.done.filter(Boolean).length;
+    if (this.#reached !== before) this.#hintsShown = 0; // they were for another goal
+    if (this.#reached > 0) this.#setAsking(false);
+    this.#drawGoals(this.#lesson);
+    this.#drawButtons(this.#lesson);
+    this.#drawHint();
+    this.#drawAnswer();
+    say(this.#stuck, view.stuck);
+    this.#shared.hidden = !view.shared || this.#done;
+    if (isNewlyStuck) this.#bringIntoView([this.#stuck]);
+    else if (this.#reached > before) {
+      const right = this.#choices[this.#lesson.question.right]!,
+        isNews = !this.#explanation.hidden && (this.#isFinished || !wasRevealed);
+      const answer = isNews ? [this.#explanation, this.#verdict, right] : [];
+      this.#bringIntoView([this.#goals[this.#reached] ?? this.#nextLinks, ...answer]);
+    }
+  }
+
+  get #isFinished(): boolean {
+    return this.#reached === this.#goals.length;
+  }
+
+  /** Checks off the goals that are reached. Later goals stay hidden because they could give away the answer. */
+  #drawGoals({ goals }: Lesson): void {
     this.#goals.forEach((element, i) => {
-      const text = goals[i]?.done || i === next ? goals[i]!.text : "";
+      const isDone = i < this.#reached,
+        text = i <= this.#reached ? goals[i]!.text : "";
       say(element.firstElementChild!, text);
       set(element, "title", text || false);
-      set(element, "data-done", goals[i]?.done === true);
-      set(element, "data-next", i === next);
-      set(element, "aria-label", text ? `${text}${goals[i]?.done ? ", reached" : ""}` : `Goal ${i + 1}`);
+      set(element, "data-done", isDone);
+      set(element, "data-next", i === this.#reached);
+      set(element, "aria-label", text ? `${text}${isDone ? ", reached" : ""}` : `Goal ${i + 1}`);
     });
-    const all = next < 0 && goals.length > 0,
-      reached = all ? goals.length : Math.max(0, next);
-    for (const action of this.#actions) action.hidden = !all;
-    this.#nextLinks.hidden = !all && !this.#done;
-    if (all && document.activeElement === this.#primary) this.#nextLinks.querySelector("a")!.focus();
-    this.#primary.hidden = all;
-    set(this.#nextLinks, "data-again", !all);
-    this.#hintButton.hidden = this.#hintText.hidden = all || stuck !== ""; // a hint does not hold at a dead end
-    const isNewlyStuck = stuck !== "" && stuck !== this.#stuck.textContent,
-      wasRevealed = !this.#explanation.hidden;
-    say(this.#stuck, stuck);
-    if (reached !== this.#reached) {
-      // Reset the hints, which were for another goal.
-      this.#hintsShown = 0;
-      say(this.#hintText, "");
-      say(this.#hintButton, "Hint");
-    }
-    this.#answer((this.#done && this.#guess !== undefined) || reached >= (this.#lesson?.question.seen ?? Infinity));
-    if (reached > 0) this.#setAsking(false);
-    if (isNewlyStuck) this.#bringIntoView([this.#stuck]);
-    else if (reached > this.#reached) {
-      const answer = all || !wasRevealed ? [this.#explanation, this.#verdict] : [];
-      this.#bringIntoView([all ? this.#nextLinks : this.#goals[next]!, ...answer]);
-    }
-    this.#reached = reached;
-    return all;
+  }
+
+  /** The buttons for further experiments appear after the last goal. After a violation, no command is accepted. */
+  #drawButtons({ actions }: Lesson): void {
+    const { bugs, lights, step } = this.#view,
+      isViolated = lights.some(({ holds }) => !holds);
+    this.#actions.forEach((element, i) => {
+      const bug = bugs.find(({ name }) => actions[i]!.command === `bug ${name}`);
+      if (bug) set(element, "aria-pressed", String(bug.on));
+      set(element, "hidden", !this.#isFinished);
+      set(element, "disabled", isViolated);
+      set(element, "title", isViolated && "Rewind or start over first");
+    });
+    const hadFocus = this.#isFinished && document.activeElement === this.#primary;
+    this.#nextLinks.hidden = !this.#isFinished && !this.#done;
+    set(this.#nextLinks, "data-again", !this.#isFinished);
+    if (hadFocus) this.#nextLinks.querySelector("a")!.focus();
+    this.#primary.hidden = this.#isFinished;
+    this.#startOver.hidden = step.command === "back";
+    this.#drawPrimary();
+  }
+
+  #drawHint(): void {
+    const { hints } = this.#view,
+      hint = this.#hintsShown > 0 ? hints[(this.#hintsShown - 1) % hints.length] : undefined;
+    this.#hintButton.hidden = this.#hintText.hidden = hints.length === 0;
+    say(this.#hintText, adaptToTouch(hint ?? ""));
+    say(this.#hintButton, hint && hints.length > 1 ? "Another hint" : "Hint");
   }
 
   /**
@@ -208,13 +253,6 @@ export class LearnLesson extends HTMLElement {
     for (const element of this.#inView) element.scrollIntoView({ block: "nearest" });
   }
 
-  /** Names the next action on the primary button. `label` is empty if only time has to pass. */
-  offer(label: string, playing: boolean): void {
-    this.#offered = { label, playing };
-    this.#drawPrimary();
-    this.#startOver.hidden = label === "Start over";
-  }
-
   #setAsking(isAsking: boolean): void {
     this.#isAsking = isAsking;
     set(this, "data-asking", isAsking);
@@ -222,39 +260,28 @@ export class LearnLesson extends HTMLElement {
   }
 
   #drawPrimary(): void {
-    const { label, playing } = this.#offered;
-    const action = this.#isAsking ? "Skip the question" : label;
-    say(this.#primary, action || (playing ? "Watch…" : "Continue"));
-    set(this.#primary, "aria-disabled", !action && playing && "true"); // unlike disabled, it keeps the focus
+    const action = this.#isAsking ? "Skip the question" : this.#view.step.label;
+    say(this.#primary, action || (this.#playing ? "Watch…" : "Continue"));
+    set(this.#primary, "aria-disabled", !action && this.#playing && "true"); // unlike disabled, it keeps the focus
+  }
+
+  /** Notes that the lesson is completed, so that its answer and its links stay after a rewind. */
+  completed(): void {
+    this.#done = true;
   }
 
   /** Adopts a guess that was made in the teacher's poll. */
   guessed(choice: number | undefined): void {
     if (choice === undefined || choice === this.#guess) return;
     this.#guess = choice;
-    this.#answer(!this.#explanation.hidden);
+    this.#drawAnswer();
   }
 
-  /** Marks the buttons whose injected bugs are active. */
-  markBugs(bugs: readonly Bug[]): void {
-    this.#lesson?.actions.forEach(({ commands }, i) => {
-      const bug = bugs.find(({ name }) => commands === `bug ${name}`);
-      if (bug) set(this.#actions[i]!, "aria-pressed", String(bug.on));
-    });
-  }
-
-  /** Disables the lesson's buttons after a safety violation, because the simulator accepts no more commands. */
-  violated(violated: boolean): void {
-    for (const action of this.#actions) {
-      set(action, "disabled", violated);
-      set(action, "title", violated && "Start over first");
-    }
-  }
-
-  /** Marks the guess. If revealed is true, it also shows the right answer. */
-  #answer(revealed: boolean): void {
+  /** Marks the guess. Once the answer is revealed, it also shows the right choice and the explanation. */
+  #drawAnswer(): void {
     const question = this.#lesson?.question;
     if (!question) return;
+    const revealed = (this.#done && this.#guess !== undefined) || this.#reached >= question.seen;
     if (revealed || this.#guess !== undefined) this.#setAsking(false);
     this.#choices.forEach((choice, i) => {
       set(choice, "aria-pressed", String(i === this.#guess));
@@ -265,10 +292,11 @@ export class LearnLesson extends HTMLElement {
     this.#explanation.hidden = !revealed;
     const verdict = this.#guess === undefined ? "" : this.#guess === question.right ? "Correct. " : "Not quite. ";
     if (revealed) say(this.#verdict, verdict);
+    drawOnce(this.#why, this.#view.why, () => withStoryLink(this.#view.why));
     if (!news) return;
-    this.#explanation.replaceChildren(this.#verdict, ...withStoryLink(question.why));
+    this.#explanation.replaceChildren(this.#verdict, this.#why);
     // On a small screen the question has a scrollbar, which can hide the explanation.
-    this.#explanation.scrollIntoView({ block: "nearest" });
+    if (this.#reached > 0) this.#explanation.scrollIntoView({ block: "nearest" });
   }
 }
 

@@ -9,9 +9,11 @@ import { at } from "../ui/site";
 import { applyTheme } from "../ui/theme";
 import { LearnLesson } from "./learn-lesson";
 import { loadAhead } from "./load-ahead";
+import { playgroundPanel } from "./playground";
 import { showStartFailure, startPage, type Page } from "../simulator/page";
 import { share } from "./share";
 import type { Opened, Stage } from "../simulator/stage";
+import type { View } from "../simulator/view";
 import { StageRules } from "./stage-rules";
 
 applyTheme();
@@ -34,6 +36,10 @@ function showAddress({ numbers }: Stage, { hash, lesson }: Opened): void {
   if (hash !== location.hash.slice(1)) history.replaceState(null, "", `#${hash}`);
 }
 
+function goalsReached({ done }: View): number {
+  return done.filter(Boolean).length;
+}
+
 /** Tells the style sheet how much of a phone's window the picture covers, so that text is scrolled to below it. */
 function publishHeight(picture: HTMLElement): void {
   const publish = () => {
@@ -48,9 +54,15 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
   let progress = lessonProgress(),
     shown = opened,
     number = 0,
-    reached = 0;
+    /** The numbers of goals that are reached at the playhead, and in the saved session. */
+    reached = 0,
+    kept = 0;
   const sent = location.hash !== "" && location.hash !== hash; // the teacher has sent the class to another lesson
   const links = stage.lessons.map((title, i) => h("a", { href: `#${i + 1}` }, h("span", {}, String(i + 1)), title));
+  const playLink = h("a", { href: "#play" }, h("span", { "aria-hidden": "true" }, "+"), "Playground");
+  const stories = popover("Stories", ...stage.stories.map((name) => h("a", { href: `#story=${name}` }, name)));
+  stories.classList.add("stories");
+  const playground = playgroundPanel(player);
   const segments = links.map(() => h("i"));
   const which = h("span", { class: "which" });
   /** Announces a new lesson or goal. Orca misses the title's focus if the control that had it has been removed. */
@@ -68,7 +80,6 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
     set(details, "aria-expanded", String(detailed));
     set(document.querySelector("main")!, "data-folded", number > 0 && !detailed);
   };
-  const offer = () => panel.offer(stage.lessonStep?.label ?? "", stage.playing);
   const note = (change: LessonProgress) => {
     noteLesson(number, change);
     progress = lessonProgress(); // reread, because another tab may also have made progress
@@ -83,11 +94,10 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
       }
     });
   const ahead = () => loadAhead(Object.values(progress).filter(({ done }) => done).length);
-  const goalsReached = () => stage.goals().filter(({ done }) => done).length;
   const show = (now: Opened) => {
     shown = now;
     number = now.lesson?.number ?? 0;
-    reached = goalsReached();
+    [reached, kept] = [goalsReached(stage.view), goalsReached(stage.lastView)];
     const nth = stage.numbers.indexOf(number) + 1;
     if (number > 0) noteWork(`lesson ${number}`);
     document.title = `${now.title} · tabraft`;
@@ -104,14 +114,20 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
       takeStep: () => player.takeStep(),
       back: () => void player.back(),
     });
+    panel.draw(stage.view, stage.playing);
+    if (stage.view.playground) panel.append(playground);
+    stories.hidden = number > 0;
+    set(playLink, "aria-current", stage.view.playground !== undefined && "page");
     mark();
-    offer();
     showDetails(detailed);
-    player.redraw(); // disables the new buttons if safety is violated
   };
   document
     .querySelector(".lessons")!
-    .append(popover(which, ...links), h("div", { class: "segments", "aria-hidden": "true" }, ...segments));
+    .append(
+      popover(which, ...links, playLink),
+      stories,
+      h("div", { class: "segments", "aria-hidden": "true" }, ...segments),
+    );
   document.querySelector(".tools")!.append(
     details,
     button("Share", () => void stage.link().then(share), { class: "quiet share" }),
@@ -122,9 +138,7 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
   });
   publishHeight(document.querySelector<HTMLElement>(".stage")!);
   document.querySelector<StageRules>("stage-rules")!.start(player);
-  player.watch(({ moment }) => panel.violated(moment.broken !== null));
   stage.listen(() => {
-    panel.markBugs(stage.bugs);
     if (!stage.opened) return; // until the next lesson is shown, no goal counts
     const isNew = stage.opened !== shown;
     if (isNew) {
@@ -138,19 +152,25 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
     }
   });
   const followGoals = () => {
-    offer();
-    const all = panel.goals(stage.goals(), stage.stuck),
-      before = reached;
-    reached = goalsReached();
-    const next = stage.goals().find(({ done }) => !done);
+    panel.draw(stage.view, stage.playing);
+    const before = reached;
+    reached = goalsReached(stage.view);
+    const next = stage.goals()[reached];
     if (reached > before && next) say(announcement, `Next goal: ${next.text}`);
-    if (all && !progress[number]?.done) note({ done: true, story: undefined });
-    else if (reached !== before && !progress[number]?.done) void keep(number);
+    keepProgress(stage.lastView);
+  };
+  /** Ticks the lesson or saves its session, if the history is the student's own. Rewinding changes neither. */
+  const keepProgress = (last: View) => {
+    if (last.shared || progress[number]?.done) return;
+    if (!last.done.includes(false)) {
+      note({ done: true, story: undefined });
+      panel.completed();
+    } else if (goalsReached(last) !== kept) void keep(number, goalsReached(last));
   };
   /** Saves the session, so that its goals are still reached when the lesson is reopened. */
-  const keep = async (lesson: number) => {
-    if (stage.goals().some(({ again, done }) => again && done)) return; // this session lacks the earlier goals
-    const scenario = reached > 0 ? (await stage.link()).replace(/&at=.*/, "") : undefined;
+  const keep = async (lesson: number, goals: number) => {
+    kept = goals;
+    const scenario = goals > 0 ? (await stage.link()).replace(/&at=.*/, "") : undefined;
     noteLesson(lesson, { story: scenario });
   };
   if (opened.hash === location.hash) showAddress(stage, opened);

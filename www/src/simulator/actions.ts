@@ -1,18 +1,18 @@
 // The menu actions for a server or a message, as simulator commands.
 
 import type { Flight, Moment, ServerNow } from "../pictures/timeline";
-
-export interface Action {
-  label: string;
-  command: string;
-  title?: string;
-}
+import type { Action, View } from "./view";
 
 /** Returns the actions for a server, the most useful one first. */
-export function serverActions(server: ServerNow, index: number, moment: Moment): Action[] {
-  const id = index + 1;
+export function serverActions(index: number, moment: Moment, view: View): Action[] {
+  const id = index + 1,
+    server = moment.servers[index]!,
+    more = view.playground?.serverMoves[index] ?? (server.up ? requests(id, moment) : []);
+  return [...faults(id, server), ...more];
+}
+
+function faults(id: number, server: ServerNow): Action[] {
   if (!server.up) return [{ label: "Restart", command: `restart ${id}`, title: "It recovers its state from disk" }];
-  const value = `x=${lastValue(moment) + 1}`;
   return [
     { label: "Stop", command: `crash ${id}`, title: "A crash: it loses its memory and keeps its disk" },
     server.cut
@@ -21,6 +21,12 @@ export function serverActions(server: ServerNow, index: number, moment: Moment):
     server.role === "leader"
       ? { label: "Send heartbeats", command: `tick ${id}` }
       : { label: "Time out now", command: `tick ${id}`, title: "Its election timeout expires immediately" },
+  ];
+}
+
+function requests(id: number, moment: Moment): Action[] {
+  const value = `x=${lastValue(moment) + 1}`;
+  return [
     { label: `Write ${value}`, command: `propose ${id} ${value}` },
     { label: "Read x", command: `read ${id}` },
   ];

@@ -100,7 +100,7 @@ export class Player {
   go(): void {
     this.stage.play();
     if (this.stage.playing) return;
-    this.trouble = this.stage.stands;
+    this.trouble = this.stage.view.stands;
     this.redraw();
   }
 
@@ -139,12 +139,9 @@ export class Player {
   /** Does what the lesson's primary button says. */
   async takeStep(): Promise<void> {
     const { stage } = this,
-      commands = stage.lessonStep?.commands;
+      commands = stage.view.step.command;
     if (commands === "back") return this.back();
-    if (commands) {
-      stage.seek(stage.timeline.end);
-      await this.run(commands);
-    }
+    if (commands) await this.run(commands);
     if (!commands || stage.caption === "") stage.play();
   }
 

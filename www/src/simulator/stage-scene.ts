@@ -3,12 +3,14 @@
 
 import { button, adaptToTouch, drawOnce, h, onKey, say, set } from "../ui/dom";
 import type { Pick, RingServer } from "../pictures/ring";
-import { momentOf, type Moment, type ServerNow, type TimelineEvent } from "../pictures/timeline";
-import { isHeartbeat, kindOf, lastSentence, sentences } from "../pictures/words";
-import { messageActions, serverActions, type Action } from "./actions";
+import { momentOf } from "../pictures/timeline";
+import { isHeartbeat, kindOf } from "../pictures/words";
+import { messageActions, serverActions } from "./actions";
 import { clientRows, clientsLesson, operationsOf, withValue } from "./clients";
+import { narration } from "./narration";
 import type { Player, Scene } from "./player";
 import { electionLesson } from "./stage-history";
+import type { Action } from "./view";
 
 /** How long an error is shown, in milliseconds. */
 const errorDuration = 6000;
@@ -38,10 +40,11 @@ export class StageScene extends HTMLElement {
   #opener: HTMLElement | undefined;
   /** True if playback must resume when the menu closes. */
   #resume = false;
-  /** The number of events up to the playhead at the last redraw. */
-  #lastPlace = 0;
-  /** The last caption and its index in the timeline. The caption is shown until the next important event. */
-  #caption: { text: string; place: number } | undefined;
+  /** What the logs and the narration last showed. They change far less often than the ring. */
+  #drawnLogs = "";
+  #narrated = "";
+  /** True if the style sheet leaves the ring no room for the servers' roles. */
+  #isRingSmall = false;
   /** While this timer runs, an error is shown. */
   #errorTimer = 0;
   /** The number of events when the error was shown. If one of them is replaced, the error no longer applies. */
@@ -72,27 +75,36 @@ export class StageScene extends HTMLElement {
     this.#ring.addEventListener("click", (event) => {
       if ((event.target as Element).closest("[role=button]") === null) this.#close();
     });
+    new ResizeObserver(() => {
+      this.#isRingSmall = getComputedStyle(this.#ring).getPropertyValue("--ring-labels") === "names";
+      player.redraw();
+    }).observe(this.#ring);
     player.watch((scene) => this.#draw(scene));
   }
 
   #draw(scene: Scene): void {
     this.#scene = scene;
-    const { picture, lessonNumber } = this.#player.stage;
+    const { picture, lessonNumber, view } = this.#player.stage;
     if (this.dataset["picture"] !== picture) {
       this.dataset["picture"] = picture;
       this.prepend(picture === "logs" ? this.#logs : this.#ring);
       this.#side.prepend(picture === "logs" ? this.#ring : this.#logs);
     }
     set(this.#logs, "hidden", lessonNumber === electionLesson);
-    const servers = scene.timeline.servers.map((server, i): RingServer => {
+    // In the playground, a server appears when it is added.
+    const present = scene.timeline.servers.slice(0, view.playground ? view.servers : undefined);
+    const servers = present.map((server, i): RingServer => {
       // The logs already show each server's role, so the small ring beside them omits it.
       if (picture === "logs") return { ...server, standing: [] };
-      return lessonNumber === clientsLesson ? withValue(scene.timeline.servers, i, scene.moment.servers[i]!) : server;
+      const shown = lessonNumber === clientsLesson ? withValue(present, i, scene.moment.servers[i]!) : server;
+      return this.#isRingSmall ? { ...shown, standing: [] } : shown;
     });
     this.#ring.draw(servers, scene.moment, scene.moving, this.#picked);
-    if (!this.#logs.hidden && (scene.moment.place !== this.#lastPlace || scene.from < Infinity))
-      this.#logs.draw(scene.timeline.servers, scene.moment);
-    this.#drawQuorums(scene);
+    const logs = `${scene.moment.place} ${present.length}`;
+    if (!this.#logs.hidden && (logs !== this.#drawnLogs || scene.from < Infinity))
+      this.#logs.draw(present, scene.moment);
+    this.#drawnLogs = logs;
+    this.#drawQuorums();
     this.#drawClients(scene);
     this.#narrate(scene);
   }
@@ -104,8 +116,8 @@ export class StageScene extends HTMLElement {
     drawOnce(this.#clients, operations, () => clientRows(operations));
   }
 
-  #drawQuorums({ moment, timeline }: Scene): void {
-    const quorums = moment.place === timeline.events.length ? (this.#player.stage.lessonStep?.quorums ?? []) : [];
+  #drawQuorums(): void {
+    const { quorums } = this.#player.stage.view;
     drawOnce(this.#quorums, quorums, () =>
       quorums.map(({ stored, voters }, i) =>
         h(
@@ -118,7 +130,7 @@ export class StageScene extends HTMLElement {
     );
   }
 
-  /** Describes the latest events: all of them while paused, and only the important ones while playing. */
+  /** Shows a violation, an error, or the sentence about the moment. */
   #narrate({ timeline, moment, playing, from }: Scene): void {
     const { place, broken } = moment;
     const news = broken !== null && this.#violation.hidden;
@@ -132,41 +144,24 @@ export class StageScene extends HTMLElement {
       this.#errorTimer = window.setTimeout(() => this.#endError(), errorDuration);
       this.#errorPlace = timeline.events.length;
     }
-    const first = place > this.#lastPlace ? Math.max(this.#lastPlace, place - 40) : place - 1;
     const { stage } = this.#player,
-      { stands } = stage;
-    const caption = place === timeline.events.length ? stage.caption : "";
-    const same = place === this.#lastPlace && from === Infinity && this.#continue.hidden === (caption === "");
-    this.#lastPlace = place;
-    if (from < (this.#caption?.place ?? 0)) this.#caption = undefined;
-    if (caption !== "") this.#caption = { text: caption, place };
+      { view } = stage;
+    const caption = timeline.events[place - 1]?.at === view.captionAt ? stage.caption : ""; // once it has been drawn
     set(this.#narration, "data-caption", caption !== "");
+    set(this.#narration, "data-error", this.#errorTimer > 0);
     set(this.#continue, "hidden", caption === "");
-    if (same || this.#errorTimer > 0) return;
-    if (caption !== "") return say(this.#message, caption);
-    const lines =
-      playing || stands
-        ? []
-        : sentences(
-            timeline,
-            Math.max(0, first),
-            place,
-            (event) => event.kind !== "note" || event.by !== "person",
-          ).slice(-2);
-    const important = (event: TimelineEvent) => isImportant(event, moment);
-    const kept = this.#caption && this.#caption.place <= place ? this.#caption : undefined;
-    if (kept && lines.length === 0 && !timeline.events.slice(kept.place, place).some(important))
-      return say(this.#message, kept.text);
-    const words = lines.join(". ") || lastSentence(timeline, place, important);
+    const shown = `${place} ${playing} ${caption}`;
+    if (this.#errorTimer > 0 || (shown === this.#narrated && from === Infinity)) return;
+    this.#narrated = shown;
     // A lesson's primary button names the next action.
-    const invitation = stage.lessonNumber > 0 ? "" : adaptToTouch("Click a server, or a message in flight.");
-    say(this.#message, words === "" ? stands || invitation : `${words}. ${stands}`.trim());
+    const invitation = stage.lessonNumber > 0 ? "" : invitationFor(timeline.servers.length);
+    say(this.#message, caption || narration(timeline, moment, view, playing) || invitation);
   }
 
   #endError(): void {
     clearTimeout(this.#errorTimer);
     this.#errorTimer = 0;
-    this.#lastPlace = -1;
+    this.#narrated = "";
     this.#player.redraw();
   }
 
@@ -180,9 +175,9 @@ export class StageScene extends HTMLElement {
     let actions: Action[];
     let title: [string, string];
     if ("server" in what) {
-      const server = moment.servers[what.server];
-      if (!server) return;
-      actions = serverActions(server, what.server, moment);
+      const { view } = this.#player.stage;
+      if (!moment.servers[what.server] || (view.playground && what.server >= view.servers)) return;
+      actions = serverActions(what.server, moment, view);
       title = [timeline.servers[what.server]!.name, ""];
     } else {
       const flight = moment.flights.get(what.message);
@@ -272,28 +267,8 @@ export class StageScene extends HTMLElement {
   }
 }
 
-/** Reports whether an event is worth a sentence while the scenario plays. */
-function isImportant(event: TimelineEvent, { servers }: Moment): boolean {
-  switch (event.kind) {
-    case "server":
-      if (commitsConfiguration(event.commitIndex ?? 0, servers[event.server])) return true;
-      return event.up !== undefined || event.cut !== undefined || event.role === "leader" || event.role === "candidate";
-    case "sent":
-      // A refused vote no longer matters once the term has a leader.
-      return (
-        event.type.includes("Vote") &&
-        event.yes === false &&
-        !servers.some(({ up, cut, role, term }) => up && !cut && role === "leader" && term >= event.term)
-      );
-    case "note":
-    case "broken":
-      return true;
-    default:
-      return false;
-  }
-}
-
-/** Reports whether a server is a leader, and the entry at its commit index changes the membership. */
-function commitsConfiguration(index: number, server: ServerNow | undefined): boolean {
-  return index > 1 && server?.role === "leader" && server.log[index - server.firstIndex]?.kind === "configuration";
+function invitationFor(servers: number): string {
+  return servers > 0
+    ? adaptToTouch("Click a server, or a message in flight.")
+    : "This scenario has no servers. Create them with a script, or open the playground from the lessons' menu.";
 }

@@ -7,6 +7,7 @@ import { pack } from "./link";
 import { Player } from "./player";
 import { Stage } from "./stage";
 import type { Call } from "./stage.worker";
+import { emptyView } from "./view";
 
 /** The pending timers of the Worker's replies and of animation frames. */
 const pending = new Set<number>();
@@ -41,6 +42,10 @@ class FakeWorker {
     if (!("call" in message)) return;
     const { call, verb, at, text } = message;
     later(() => {
+      if (verb === "look") {
+        const view = { ...emptyView, stuck: `at ${at}` };
+        return this.onmessage({ data: { call, reply: JSON.stringify({ view }) } });
+      }
       if (verb === "run" && at < this.end) this.branches++;
       if (verb === "play") this.end = at + parseFloat(text);
       if (verb === "open") this.opened = text;
@@ -55,13 +60,8 @@ class FakeWorker {
         ],
         out: text,
         text: "",
-        lights: [],
-        bugs: [],
         branches: [],
-        done: [],
-        stands: this.stands,
-        stuck: "Restart S2",
-        caption: this.caption,
+        view: { ...emptyView, stands: this.stands, stuck: "Restart S2", caption: this.caption, captionAt: this.end },
       };
       this.onmessage({ data: { call, reply: JSON.stringify(reply) } });
     }, 2);
@@ -96,7 +96,7 @@ test("lessons number servers from S0, and other scenarios do so only if their li
   await stage.open(`#s=${link}`);
   assert.equal(names(), "S1 S2");
   await stage.open(`#lesson=3&s=${link}`);
-  assert.deepEqual([names(), stage.stuck, stage.state().servers[0]!.id], ["S0 S1", "Restart S1", 1]);
+  assert.deepEqual([names(), stage.view.stuck, stage.state().servers[0]!.id], ["S0 S1", "Restart S1", 1]);
   await stage.open(`#s=${link}&first=0`);
   assert.match(await stage.link(), /&first=0/);
 });
@@ -151,6 +151,18 @@ test("a command after rewinding runs at the playhead, and creates a branch", asy
   assert.deepEqual([worker.branches, stage.now().at], [1, 2]);
 });
 
+test("the view follows the playhead, and a link opens paused where the playhead is paused", async () => {
+  const stage = new Stage(new FakeWorker() as unknown as Worker);
+  await stage.run("crash 1\nrestart 1");
+  stage.seek(0.5);
+  await drain();
+  assert.deepEqual([stage.view.stuck, stage.lastView.stuck], ["at 0.5", "Restart S2"]);
+  stage.seek(Infinity);
+  await drain();
+  assert.equal(stage.view.stuck, "Restart S2");
+  assert.match(await stage.link(), /&at=2$/);
+});
+
 test("the pictures follow the playhead, and request no frames while it is paused", async () => {
   Object.assign(globalThis, { matchMedia: () => ({ matches: true }) });
   const worker = new FakeWorker(),
@@ -170,7 +182,7 @@ test("the pictures follow the playhead, and request no frames while it is paused
   player.stage.seek(1);
   await drain();
   assert.equal(shown.at(-1), 1);
-  assert.equal(asked, 1);
+  assert.equal(asked, 2); // for the move, and for the view of the new moment
   globalThis.requestAnimationFrame = ask;
 });
 

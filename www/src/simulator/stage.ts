@@ -1,9 +1,9 @@
 // The client of the simulator, a cluster of real Raft cores that runs in virtual time in a Worker (wasm/cmd/stage,
 // raft/stage). The simulation is deterministic, and the page only draws its events.
 //
-// The client keeps all events so far, so rewinding only moves the playhead. When a command is run at an earlier time,
-// the Worker replays the scenario up to that time and continues from there. The previous continuation is kept as a
-// branch.
+// The client keeps all events so far, so rewinding only moves the playhead, and asks the Worker for the view of that
+// moment. When a command is run at an earlier time, the Worker replays the scenario up to that time and continues from
+// there. The previous continuation is kept as a branch.
 
 import {
   momentOf,
@@ -19,6 +19,7 @@ import { loadProgram, loadScript } from "../platform/program";
 import { pack, unpack } from "./link";
 import { migrateScenario } from "./migrate";
 import type { Answer, Call, Start } from "./stage.worker";
+import { emptyView, type Action, type View } from "./view";
 
 /** URLs of the simulator's files. */
 export interface StageFiles {
@@ -42,37 +43,11 @@ export interface Branch {
   at: number;
 }
 
-/** A safety property, and whether it holds. */
-export interface Property {
-  name: string;
-  text: string;
-  holds: boolean;
-}
-
-/** A bug that can be injected. The command "bug NAME" enables it, and "bug NAME off" disables it. */
-export interface Bug {
-  name: string;
-  label: string;
-  on: boolean;
-}
-
-/** A goal of a lesson, with hints that reveal progressively more. */
 export interface Goal {
   text: string;
   done: boolean;
-  hints: string[];
   /** True if the student starts over for this goal. */
   again: boolean;
-}
-
-/** The current step of a lesson: see raft/stage/next.go. */
-export interface LessonStep {
-  /** The primary button. Both are empty if only time has to pass. The command "back" starts over. */
-  label: string;
-  commands: string;
-  picture: string;
-  /** During joint consensus: how many of the old voters, and of the new ones, have stored the joint entry. */
-  quorums: { stored: number; voters: number }[];
 }
 
 export interface Lesson {
@@ -84,14 +59,14 @@ export interface Lesson {
   picture?: string;
   /** The lesson's multiple-choice question. `seen` is the number of goals after which the answer is revealed. */
   question: { text: string; choices: string[]; right: number; why: string; seen: number };
-  goals: Goal[];
+  goals: Omit<Goal, "done">[];
   /** Buttons for simulator commands that cannot be given by clicking the picture. */
-  actions: { label: string; commands: string }[];
+  actions: Action[];
   /** A task for real tabs, if the lesson can be seen there. */
   realTabs?: string;
 }
 
-/** The scenario or lesson that a link has opened. lesson is null for a plain scenario. */
+/** The scenario or lesson that a link has opened. lesson is null for a plain scenario and the playground. */
 export interface Opened {
   lesson: Lesson | null;
   title: string;
@@ -105,8 +80,8 @@ export interface Snapshot {
   lesson: number;
   text: string;
   at: number;
-  /** True if the lesson has asked the student to start over, so that this history may lack the earlier goals. */
-  again: boolean;
+  /** Earlier releases set this if the lesson had asked the student to start over. Now the text says that. */
+  again?: boolean;
 }
 
 /** `from` is the index of the first new event. */
@@ -151,21 +126,15 @@ interface Reply {
   servers: TimelineServer[];
   out: string;
   text: string;
-  lights: Property[];
-  bugs: Bug[];
   branches: Branch[];
-  /** For each goal of the lesson, whether it is reached. */
-  done: boolean[];
-  stands: string;
-  stuck: string;
-  step?: LessonStep;
-  /** Set if the request has reached a goal at which the lesson pauses. */
-  caption?: string;
+  /** The view of the last moment. The answer to "look" has only a view, which is that of the moment asked for. */
+  view: View;
   /** Only in the answer that begins a lesson. */
-  lesson?: Omit<Lesson, "goals"> & { goals: Omit<Goal, "done">[] };
-  /** The titles and numbers of the lessons, only in the first answer. */
+  lesson?: Lesson;
+  /** The titles and numbers of the lessons, and the names of the stories, only in the first answer. */
   lessons?: string[];
   numbers?: number[];
+  stories?: string[];
 }
 
 /** The default speed, at which one can see votes travel and election timers run down. */
@@ -174,6 +143,14 @@ const slowest = 1 / 1000;
 const fastest = 10;
 /** The cap on real time per frame, in milliseconds, so that the page does not fast-forward after being hidden. */
 const longestFrame = 100;
+const defaultPlaygroundServers = 5;
+const playgroundText = [
+  "Try to break it.",
+  "Each server and each message has a menu. Pause and step to act at an exact moment, or rewind and act differently.",
+];
+/** Lines that begin a lesson's text, and say how its history came about: see raft/stage/attempt.go. */
+const sharedLine = "# shared\n";
+const againLine = "# again\n";
 
 /**
  * Returns the number in the first server's displayed name. Lessons count from S0, like the lab. Other scenarios count
@@ -193,6 +170,11 @@ function parseReply(json: string, first: number): Reply {
   }) as Reply;
 }
 
+/** Rounds a time down to the simulator's resolution. The small addend makes up for the error of the product. */
+function wholeMicroseconds(ms: number): number {
+  return Math.floor(ms * 1000 + 1e-4) / 1000;
+}
+
 /** Starts the simulator in a Worker. Rejects if it cannot be loaded. */
 export async function openStage(files: StageFiles): Promise<Stage> {
   const stage = new Stage(new Worker(await loadScript(files.exec, files.worker)));
@@ -204,25 +186,19 @@ export async function openStage(files: StageFiles): Promise<Stage> {
 export class Stage {
   /** All events of the current history, including those after the playhead. */
   readonly timeline: Timeline = { servers: [], events: [], end: 0 };
-  /** The safety properties, and whether each one holds. */
-  lights: readonly Property[] = [];
-  /** The bugs that can be injected. */
-  bugs: readonly Bug[] = [];
+  /** What the page says about the moment at the playhead. After a rewind, listeners are told when it has arrived. */
+  view = emptyView;
+  /** The view at the end of the timeline. */
+  lastView = emptyView;
   /** The abandoned branches, newest first. */
   branches: readonly Branch[] = [];
   /** The lessons' titles and their stable ids: see raft/stage/lesson.go. */
   lessons: readonly string[] = [];
   numbers: readonly number[] = [];
+  /** The names of the scenarios in raft/testdata. */
+  stories: readonly string[] = [];
   /** Virtual time divided by real time: 0.05 shows 50 ms in a second. */
   speed = defaultSpeed;
-  /** Says which action the lesson is waiting for before time can pass. Empty if it is not waiting. */
-  stands = "";
-  /** Explains why the lesson's own steps would miss its next goal. Empty if they reach it. */
-  stuck = "";
-  /** Describes the decisive moment at which the lesson has paused. Empty at all other times. */
-  caption = "";
-  /** The lesson's step at the end of the timeline. */
-  lessonStep: LessonStep | undefined;
   /** What is open, whether the page or a script has opened it. Undefined while something else is being opened. */
   opened: Opened | undefined;
   /** The virtual time at which the lesson begins, or at which the scenario was opened. */
@@ -238,6 +214,10 @@ export class Stage {
   #calls = new Requests<Reply>();
   #text = "";
   #lesson: Lesson | undefined;
+  /** The fields of a link that say which lesson, story or playground is open, such as "lesson=3". */
+  #subject = "";
+  /** The moment that `view` describes, as given by #keyOf. */
+  #viewKey = "";
   #at = 0;
   #place = 0;
   #frame: number | undefined;
@@ -263,6 +243,11 @@ export class Stage {
     return this.#frame !== undefined;
   }
 
+  /** Describes the decisive moment at which the lesson is paused. Empty at all other times. */
+  get caption(): string {
+    return !this.playing && this.view.captionAt === this.#at ? this.view.caption : "";
+  }
+
   /** Returns the playhead. Call it for each frame, since the playhead moves during playback. */
   now(): Playhead {
     return { at: this.#at, place: this.#place };
@@ -271,7 +256,6 @@ export class Stage {
   play(speed = this.speed): void {
     this.speed = Math.min(fastest, Math.max(slowest, speed));
     if (this.playing || this.#isWaiting) return;
-    this.caption = "";
     let last = performance.now();
     const frame = async (time: number) => {
       const passed = Math.min(longestFrame, Math.max(0, time - last)) * this.speed;
@@ -302,21 +286,22 @@ export class Stage {
         this.#setPlayhead(events[place - 1]?.at ?? 0, place);
       }
       for (; steps > 0; steps--) {
-        if (this.#isWaiting) return;
+        if (this.#isWaiting) break;
         if (this.#place === events.length) await this.#act("next", this.timeline.end, "");
         else this.seek(events[this.#place]!.at);
       }
+      await this.#look();
     });
   }
 
   /** True if the playhead is at the end and the lesson is waiting for an action. */
   get #isWaiting(): boolean {
-    return this.stands !== "" && this.#place === this.timeline.events.length;
+    return this.lastView.stands !== "" && this.#place === this.timeline.events.length;
   }
 
   /** Moves the playhead to a time, at most to the end of the scenario. */
   seek(at: number): void {
-    const time = Math.min(Math.max(0, at), this.timeline.end);
+    const time = at >= this.timeline.end ? this.timeline.end : Math.max(0, wholeMicroseconds(at));
     this.#setPlayhead(time, placeAt(this.timeline, time));
   }
 
@@ -324,26 +309,40 @@ export class Stage {
     this.#at = at;
     this.#place = place;
     this.onmove();
+    if (this.#keyOf(at) !== this.#viewKey) void this.#enqueue(() => this.#look()).catch(() => this.pause());
+  }
+
+  /** Identifies the moment at a time. Between two events the view stays the same, unless the lesson begins there. */
+  #keyOf(at: number): string {
+    return at === this.timeline.end ? "end" : `${placeAt(this.timeline, at)} ${at >= this.begin}`;
+  }
+
+  /** Brings the view up to date with the playhead. It must run in the queue. */
+  async #look(): Promise<void> {
+    const key = this.#keyOf(this.#at);
+    if (key === this.#viewKey) return;
+    this.view = key === "end" ? this.lastView : (await this.#call("look", this.#at, "")).view;
+    this.#viewKey = key;
+    this.#changed(this.timeline.events.length);
   }
 
   /** Runs simulator commands at the playhead, one per line, and returns their output. Rejects on an invalid command
    * or a safety violation. If the lesson was waiting for these commands, playback starts. */
   run(commands: string): Promise<string> {
     return this.#enqueue(async () => {
-      const stood = this.stands !== "";
+      const stood = this.view.stands !== "";
       let out = "";
       for (const command of commands.split("\n")) {
         if (command.trim() !== "") out += (await this.#act("run", this.#at, command)).out;
       }
-      if (stood && this.stands === "" && this.caption === "") this.play();
+      if (stood && this.view.stands === "" && this.caption === "") this.play();
       return out;
     });
   }
 
   /** Returns to the time `begin`. The current history is kept as a branch. */
   startOver(): Promise<unknown> {
-    this.seek(this.begin);
-    return this.#enqueue(() => this.#act("run", this.begin, "play 0s"));
+    return this.#enqueue(() => this.#act("back", this.begin, ""));
   }
 
   /** Switches to an abandoned branch. The current history becomes a branch in turn. */
@@ -352,20 +351,22 @@ export class Stage {
       const at = this.branches[branch]?.at ?? 0;
       await this.#call("branch", branch, "");
       this.seek(at);
+      await this.#look();
     });
   }
 
-  /** Opens a URL fragment: "13" for the 13th lesson, "lesson=11" for the lesson with that id, "story=figure8" for a
-   * file of raft/testdata, or a result of link(). "s=" is an empty scenario, and the default is lesson 1. "first=0"
-   * or "first=1" says whether the servers are displayed from S0 or from S1; commands and state() always count from
-   * 1. If `saved` returns a result of link() for the lesson's id, that session is resumed. A snapshot of the same
-   * lesson or scenario takes precedence. */
+  /** Opens a URL fragment: "13" for the 13th lesson, "lesson=11" for the lesson with that id, "play" or "play=7" for
+   * the playground, "story=figure8" for a file of raft/testdata, or a result of link(). "s=" is an empty scenario, and
+   * the default is lesson 1. "first=0" or "first=1" says whether the servers are displayed from S0 or from S1; commands
+   * and state() always count from 1. If `saved` returns a result of link() for the lesson's id, that session is
+   * resumed. A snapshot of the same lesson or scenario takes precedence. */
   open(hash: string, saved?: (lesson: number) => string | undefined, snapshot?: Snapshot): Promise<Opened> {
     const what = linkFields(hash);
     const named = /^[\w-]+/.exec(what.get("story") ?? "")?.[0] ?? null,
       own = what.get("s"),
       at = what.get("at");
-    const lesson = named ? 0 : (this.lessonIn(what) ?? Number(own === undefined));
+    const servers = !named && what.has("play") ? Number.parseInt(what.get("play")!, 10) || defaultPlaygroundServers : 0;
+    const lesson = named || servers ? 0 : (this.lessonIn(what) ?? Number(own === undefined));
     const first = /^[01]/.exec(what.get("first") ?? "")?.[0] ?? defaultFirst(lesson > 0);
     this.pause();
     return this.#enqueue(async () => {
@@ -377,16 +378,19 @@ export class Stage {
       [this.opened, this.#first] = [undefined, Number(first)];
       try {
         this.#picture = what.get("picture") === "logs" ? "logs" : "ring";
-        await this.#call(named ? "story" : "lesson", lesson, named ?? "");
+        if (servers) await this.#call("playground", servers, "");
+        else await this.#call(named ? "story" : "lesson", lesson, named ?? "");
+        this.#subject = named ? `story=${named}` : servers ? `play=${servers}` : lesson ? `lesson=${lesson}` : "";
+        this.begin = this.timeline.end;
         opened = this.#describe(named, hash);
-        if (text) await this.#call("open", 0, migrateScenario(text));
+        if (text) await this.#load((lesson ? sharedLine : "") + migrateScenario(text));
         this.seek(at ? Number.parseFloat(at) : named ? 0 : this.timeline.end);
-        if (!this.#lesson) this.begin = this.#at;
-        const session = saved?.(lesson),
-          left = snapshot?.lesson === lesson ? snapshot : undefined;
-        if (session && (!left || left.again)) await this.#resume(linkFields(session));
-        if (left) await this.#restore({ ...left, text: migrateScenario(left.text) });
-        return (opened = this.#describe(named, hash));
+        if (!lesson && !servers) this.begin = this.#at;
+        const session = saved?.(lesson);
+        if (snapshot?.lesson === lesson) await this.#restore(snapshot);
+        else if (session) await this.#resume(linkFields(session));
+        await this.#look();
+        return opened;
       } finally {
         if (opened === before.opened) this.#first = before.first; // there is no such lesson or scenario
         this.opened = opened;
@@ -412,28 +416,35 @@ export class Stage {
     this.seek(Number.parseFloat(session.get("at") ?? "Infinity"));
   }
 
-  async #restore({ lesson, text, at }: Snapshot): Promise<void> {
-    if (lesson === 0 && this.#text !== "" && text.startsWith(this.#text)) {
+  async #restore({ text, at, again }: Snapshot): Promise<void> {
+    await this.#load((again ? againLine : "") + migrateScenario(text));
+    this.seek(at);
+  }
+
+  /** Replaces the history. */
+  async #load(text: string): Promise<void> {
+    if (!this.#lesson && !this.view.playground && this.#text !== "" && text.startsWith(this.#text)) {
       // The text lacks the scenario's notes, so only the added commands run. The last one may violate safety.
       for (const command of text.slice(this.#text.length).match(/.+/g) ?? [])
         await this.#call("run", this.timeline.end, command).catch(() => {});
     } else if (text !== this.#text) await this.#call("open", 0, text);
-    this.seek(at);
   }
 
   snapshot(): Snapshot {
-    const again = this.goals().some((goal, i, all) => goal.again && all[i - 1]?.done);
-    return { lesson: this.lessonNumber, text: this.#text, at: this.#at, again };
+    return { lesson: this.lessonNumber, text: this.#text, at: this.#at };
   }
 
-  /** Returns the URL fragment for this scenario at this moment. */
+  /** Returns the URL fragment for this scenario at this moment. It opens paused, unless the scenario is playing at its
+   * end. */
   async link(): Promise<string> {
     // Everything is read before the await, during which another lesson may open.
-    const lesson = this.#lesson ? `lesson=${this.#lesson.number}&` : "",
-      parts: string[] = [];
-    if (this.#first !== defaultFirst(this.#lesson !== undefined)) parts.push(`first=${this.#first}`);
-    if (this.#at < this.timeline.end) parts.push(`at=${Math.ceil(this.#at * 1000) / 1000}`);
-    return [`#${lesson}s=${await pack(this.#text)}`, ...parts].join("&");
+    const before = this.#subject ? [this.#subject] : [],
+      after: string[] = [];
+    if (this.#first !== defaultFirst(this.#lesson !== undefined)) after.push(`first=${this.#first}`);
+    // Without a time, a story would open at its beginning.
+    const playsOn = this.playing && this.#at === this.timeline.end && !this.#subject.startsWith("story=");
+    if (!playsOn) after.push(`at=${this.#at}`);
+    return `#${[...before, `s=${await pack(this.#text)}`, ...after].join("&")}`;
   }
 
   async lesson(number: number): Promise<Lesson> {
@@ -448,11 +459,12 @@ export class Stage {
 
   /** The main picture of the open lesson or scenario. */
   get picture(): string {
-    return this.lessonStep?.picture || this.#picture;
+    return this.view.picture || this.#picture;
   }
 
+  /** Returns the lesson's goals, and whether each is reached at the playhead. */
   goals(): readonly Goal[] {
-    return this.#lesson?.goals ?? [];
+    return this.#lesson?.goals.map((goal, i) => ({ ...goal, done: this.view.done[i] === true })) ?? [];
   }
 
   /** Returns the state at the playhead. */
@@ -496,6 +508,7 @@ export class Stage {
   #describe(named: string | null, hash: string): Opened {
     const lesson = this.#lesson ?? null;
     if (lesson) return { lesson, hash, title: lesson.title, text: lesson.text };
+    if (this.view.playground) return { lesson, hash, title: "Playground", text: playgroundText };
     const note = this.timeline.events.find((event) => event.kind === "note" && event.by === "test");
     return { lesson, hash, title: named ?? "A scenario", text: named && note?.kind === "note" ? [note.text] : [] };
   }
@@ -512,7 +525,7 @@ export class Stage {
     if (!this.playing) return;
     const more = this.#at + by - this.timeline.end;
     if (more <= 0) this.seek(this.#at + by);
-    else if (this.stands !== "") this.pause();
+    else if (this.lastView.stands !== "") this.pause();
     else await this.#act("play", this.timeline.end, `${more.toFixed(3)}ms`);
   }
 
@@ -530,7 +543,8 @@ export class Stage {
     try {
       return await this.#call(verb, at, text);
     } finally {
-      if (this.#at === from) this.seek(this.timeline.end);
+      this.seek(this.#at === from ? this.timeline.end : this.#at);
+      if (this.lastView.caption !== "" && this.lastView.captionAt === this.#at && this.#at !== at) this.pause();
     }
   }
 
@@ -555,23 +569,13 @@ export class Stage {
     this.#text = reply.text;
     this.lessons = reply.lessons ?? this.lessons;
     this.numbers = reply.numbers ?? this.numbers;
-    this.lessonStep = reply.step;
-    if (reply.lesson) {
-      this.begin = reply.end;
-      this.#lesson = { ...reply.lesson, goals: reply.lesson.goals.map((goal) => ({ ...goal, done: false })) };
-    }
-    if (reply.done.length === 0) this.#lesson = undefined;
-    reply.done.forEach((done, i) => {
-      this.#lesson!.goals[i]!.done = done;
-    });
-    this.stands = reply.stands;
-    this.stuck = reply.stuck;
-    this.caption = reply.caption ?? "";
-    this.lights = reply.lights;
-    this.bugs = reply.bugs;
+    this.stories = reply.stories ?? this.stories;
+    this.#lesson = reply.view.done.length > 0 ? (reply.lesson ?? this.#lesson) : undefined;
     this.branches = reply.branches;
+    // The playhead usually follows. If it does not, its next move asks for its own view.
+    this.view = this.lastView = reply.view;
+    this.#viewKey = "end";
     this.#changed(reply.from);
-    if (this.caption !== "") this.pause();
   }
 
   #changed(from: number): void {

@@ -1,0 +1,175 @@
+package stage
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"tabraft/raft"
+	linear "tabraft/raft/linearizability"
+)
+
+// playground.go: a scenario without goals, in which the page offers every move of the lessons.
+
+// playgroundStart begins with Raft as in the paper, without extensions. A message carries one entry, so that
+// replication can be stopped halfway, as Figure 8 requires.
+const playgroundStart = `new %s timeout=300ms heartbeat=100ms append=1 prevote=off checkquorum=off stickiness=off
+tick 1
+play 80ms`
+
+// BeginPlayground opens the playground with 3, 5 or 7 servers.
+func (s *Story) BeginPlayground(servers int) error {
+	if servers != 3 && servers != 5 && servers != 7 {
+		return usagef("The playground starts with 3, 5 or 7 servers, and not with %d.", servers)
+	}
+	ids := []raft.ID{1, 2, 3, 4, 5, 6, 7}[:servers]
+	return s.setUp(fmt.Sprintf(playgroundStart, joinIDs(ids, " ")), attempt{isPlayground: true})
+}
+
+// playgroundJSON describes the playground's switches and moves, as Playground in www/src/simulator/view.ts.
+func (w *World) playgroundJSON() string {
+	actionList := func(actions []action) string {
+		var all []string
+		for _, a := range actions {
+			all = append(all, a.json())
+		}
+		return list(all)
+	}
+	var menus []string
+	for _, menu := range w.serverMoves() {
+		menus = append(menus, actionList(menu))
+	}
+	o, on := object{'{'}, extensionsIn(&w.cfg)
+	o.raw("extensions", switchList(extensions[:], on[:]))
+	o.raw("serverMoves", list(menus))
+	o.raw("clusterMoves", actionList(w.clusterMoves()))
+	return o.end()
+}
+
+// serverMoves returns the moves in each server's menu, beside those that stop it, cut it off and fire its timer.
+func (w *World) serverMoves() [][]action {
+	requests := w.requests()
+	menus := make([][]action, len(w.hosts))
+	for i, h := range w.hosts {
+		if h.core != nil {
+			for _, r := range requests {
+				menus[i] = append(menus[i], action{r.label, fmt.Sprintf("ask %d %s", h.id, r.commands)})
+			}
+			if h.seen.applied > h.seen.SnapshotIndex && h.seen.applied <= h.core.View().CommitIndex {
+				menus[i] = append(menus[i], action{"Take a snapshot", fmt.Sprintf("compact %d", h.id)})
+			}
+		}
+		menus[i] = slices.Concat(menus[i], w.partitionMoves(h), w.membershipMoves(h))
+	}
+	return menus
+}
+
+// requests returns what clients can ask of a server, with the arguments of "ask" that follow the server. A client whose
+// write is unanswered keeps waiting, so that it can retry.
+func (w *World) requests() []action {
+	ops := w.ops.Ops()
+	var idle, waiting []int
+	for client := 1; client <= maxServers; client++ {
+		if op, known := w.last[client]; known && ops[op].Kind == linear.Put && ops[op].Return == 0 {
+			waiting = append(waiting, client)
+		} else {
+			idle = append(idle, client)
+		}
+	}
+	slices.SortFunc(waiting, func(a, b int) int { return w.last[a] - w.last[b] })
+	client := append(idle, waiting...)[0] // if all are waiting, the one that has waited longest gives up
+	value := 1
+	for _, op := range ops {
+		if op.Kind == linear.Put {
+			value++
+		}
+	}
+	requests := []action{
+		{fmt.Sprintf("Write x=%d", value), fmt.Sprintf("%d x=%d", client, value)},
+		{"Read x", strconv.Itoa(client)},
+	}
+	if len(waiting) > 0 {
+		latest := waiting[len(waiting)-1]
+		requests = append(requests, action{"Retry x=" + ops[w.last[latest]].Value, fmt.Sprintf("%d again", latest)})
+	}
+	return requests
+}
+
+// partitionMoves lets a server join those that are cut off, as long as they remain a minority.
+func (w *World) partitionMoves(h *host) []action {
+	minority := w.ids(w.isCutOff)
+	if len(minority) == 0 || w.isCutOff(h) || 2*(len(minority)+1) > len(w.hosts) {
+		return nil
+	}
+	majority := w.ids(func(other *host) bool { return other != h && !w.isCutOff(other) })
+	return []action{{"Cut off together with " + enumerate(w.names(w.isCutOff)),
+		"partition " + joinIDs(append(minority, h.id), ",") + " " + joinIDs(majority, ",")}}
+}
+
+// membershipMoves asks the leader to add a server to the voters or to remove it, by joint consensus.
+func (w *World) membershipMoves(h *host) []action {
+	leader := w.currentLeader()
+	if leader == nil {
+		return nil
+	}
+	label, voters := "Add to the voters", slices.Clone(leader.seen.conf.Voters)
+	if i := slices.Index(voters, h.id); i < 0 {
+		voters = append(voters, h.id)
+	} else {
+		label, voters = "Remove from the voters", slices.Delete(voters, i, i+1)
+	}
+	if len(voters) == 0 {
+		return nil
+	}
+	return []action{{label, fmt.Sprintf("reconfigure %d voters=(%s)", leader.id, joinIDs(voters, " "))}}
+}
+
+// clusterMoves returns the moves that concern no single server. One that is impossible now has no commands.
+func (w *World) clusterMoves() []action {
+	add, restart, heal := action{label: "New server"}, action{label: "Restart all"}, action{label: "Reconnect all"}
+	if len(w.hosts) < maxServers {
+		add.commands = fmt.Sprintf("join %d", len(w.hosts)+1)
+	}
+	if len(w.runningHosts(nil)) < len(w.hosts) {
+		restart.commands = "restart"
+	}
+	if len(w.cutLinks) > 0 {
+		heal.commands = "heal"
+	}
+	return []action{restart, heal, add, {"Add voters at once (unsafe)", w.imposeCommand()}}
+}
+
+// imposeCommand makes all servers voters without joint consensus, and tells only those that are present. It returns ""
+// if that would add no voter, or if the most up-to-date of their logs cannot be copied.
+func (w *World) imposeCommand() string {
+	present := slices.DeleteFunc(slices.Clone(w.hosts), func(h *host) bool { return !w.isPresent(h) })
+	if len(present) == 0 {
+		return ""
+	}
+	source := slices.MaxFunc(present, func(a, b *host) int { return compareLogs(&a.seen.log, &b.seen.log) })
+	if source.disk.Snapshot != nil || len(source.disk.Entries) == 0 || len(source.seen.conf.Voters) == len(w.hosts) {
+		return ""
+	}
+	others := w.ids(func(h *host) bool { return h != source && w.isPresent(h) })
+	all := w.ids(func(*host) bool { return true })
+	return fmt.Sprintf("impose %s voters=(%s)", joinIDs(append([]raft.ID{source.id}, others...), " "), joinIDs(all, " "))
+}
+
+// ids returns the ids of the servers that match.
+func (w *World) ids(match func(*host) bool) (ids []raft.ID) {
+	for _, h := range w.hosts {
+		if match(h) {
+			ids = append(ids, h.id)
+		}
+	}
+	return ids
+}
+
+func joinIDs(ids []raft.ID, separator string) string {
+	words := make([]string, len(ids))
+	for i, id := range ids {
+		words[i] = strconv.Itoa(int(id))
+	}
+	return strings.Join(words, separator)
+}

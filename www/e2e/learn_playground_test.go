@@ -1,0 +1,106 @@
+package e2e
+
+import (
+	"fmt"
+	"testing"
+
+	"tabraft/raft/testkit/tier"
+)
+
+// chooseFor picks an item from the menu of the server with this number, and waits until it has taken effect.
+func (tb *tab) chooseFor(server int, item string) {
+	tb.find("cluster-ring .server .term").nth(server - 1).click()
+	tb.find("stage-scene .menu").button(item).click()
+	tb.eval(`stage.step(0)`, nil)
+}
+
+// stepUntil presses "Next event" until a condition for stageHas holds.
+func (tb *tab) stepUntil(t *testing.T, condition string) {
+	t.Helper()
+	for range 200 {
+		var holds bool
+		if tb.eval(fmt.Sprintf(`stage.step(0).then(() => ((s) => %s)(stage.state()))`, condition), &holds); holds {
+			return
+		}
+		tb.button("Next event").click()
+	}
+	t.Fatalf("%s never holds", condition)
+}
+
+// With clicks alone, a learner builds Figure 8 without its rule, sees safety break, and sends the link.
+func TestPlayground(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	url, b := startServer(t).url+"learn/", startBrowser(t, browserOptions{})
+	tb := b.open(url + "#15")
+	tb.find(".which").wantText("Lesson 15")
+	tb.eval(`stage.speed = 2`, nil)
+	playLesson(t, tb, "the last lesson", "true")
+	tb.eval(`stage.speed = 0.05`, nil)
+	tb.find(".end .next").click()
+	tb.find(".which").wantText("Playground")
+	stageHas(t, tb, "five running servers", `s.servers.length === 5 && `+stageLeads)
+	tb.button("Pause").click()
+	tb.eval(`stage.seek(stage.begin)`, nil) // so that the run does not depend on when it was paused
+
+	tb.find(".playground label").having("whatever its term").click()
+	for server := 3; server <= 5; server++ {
+		tb.chooseFor(server, "Cut off")
+	}
+	tb.chooseFor(1, "Write x=1")
+	tb.stepUntil(t, `s.messages.every((m) => m.from !== 1) && s.servers[1].log.length === 3`)
+	tb.chooseFor(1, "Stop")
+	tb.button("Reconnect all").click()
+	tb.chooseFor(5, "Time out now")
+	tb.stepUntil(t, `s.servers[4].role === "leader"`)
+	tb.chooseFor(5, "Cut off")
+	tb.chooseFor(1, "Restart")
+	tb.chooseFor(1, "Time out now")
+	tb.chooseFor(1, "Time out now")
+	tb.stepUntil(t, `s.servers[0].commitIndex === 3`)
+	tb.chooseFor(1, "Cut off")
+	tb.stepUntil(t, `s.messages.length === 0`)
+	tb.chooseFor(5, "Stop")
+	tb.chooseFor(5, "Restart")
+	tb.chooseFor(5, "Reconnect")
+	tb.chooseFor(5, "Time out now")
+	tb.chooseFor(5, "Time out now")
+	tb.find("stage-rules summary").wantText("Safety holds")
+	tb.button("Play").click()
+	tb.find("stage-scene .broken").within(stageTimeout).wantText("Leader Completeness")
+	look(t, tb, "figure8")
+
+	tb.find(".tools").button("Share").click()
+	var link string
+	tb.find("dialog.share").wantText("Link to this moment")
+	tb.eval(`new URL(document.querySelector("dialog.share input").value).hash`, &link)
+	friend := b.open(url + link)
+	friend.find(".which").wantText("Playground")
+	friend.find("stage-scene .broken").wantText("Leader Completeness")
+
+	t.Run("the verdict stays in sight", func(t *testing.T) {
+		for _, size := range [][2]int64{{360, 560}, {844, 390}, {1366, 657}} {
+			friend.view(size[0], size[1], "light")
+			for _, top := range []int{0, 1e5} {
+				friend.eval(fmt.Sprintf(`scrollTo(0, %d)`, top), nil)
+				waitInSight(t, friend, "stage-rules summary")
+			}
+		}
+	})
+	t.Run("a rewind takes back a new server and a switch", func(t *testing.T) {
+		friend.button("Start with 3 servers").click()
+		friend.find("cluster-ring .server").wantCount(3)
+		friend.find(".playground label").having("Pre-vote").click()
+		friend.button("New server").click()
+		friend.find("cluster-ring .server").wantCount(4)
+		friend.find(".playground :checked").wantCount(1)
+		friend.eval(`stage.pause(), stage.seek(stage.begin)`, nil)
+		friend.find("cluster-ring .server").wantCount(3)
+		friend.find(".playground :checked").wantCount(0)
+	})
+	t.Run("a story opens from the list", func(t *testing.T) {
+		friend.find(".stories summary").click()
+		friend.find(".stories a").having("split_vote").nth(0).click()
+		friend.find(".which").wantText("split_vote")
+	})
+}
