@@ -157,4 +157,37 @@ func TestSearchOfTheManual(t *testing.T) {
 	tb.find("#search-results").wantText("Guarantees and failure model")
 	tb.press("\r")
 	tb.find("main h1").wantText("Guarantees")
+
+	// Each query, and the place that must be among its first three results.
+	for query, place := range map[string]string{
+		"split vote":                    "glossary/#split-vote",
+		"why does my write hang":        "troubleshooting/",
+		"maximum value size":            "limits/",
+		"how many servers":              "limits/",
+		"what does the dashed box mean": "lessons/#reading-the-pictures",
+		"what is a term":                "glossary/#term",
+		"free play":                     "lessons/#the-playground",
+		"what is a quorum":              "glossary/#quorum",
+		"what does committed mean":      "glossary/#committed",
+		"heartbeats":                    "glossary/#heartbeat",
+		"pre-vote":                      "glossary/#pre-vote",
+		"why is there a no-op":          "glossary/#no-op",
+		"what is joint consensus":       "glossary/#joint-consensus",
+		"how big can a key be":          "limits/",
+		"figure 8":                      "lessons/",
+		"how do I install":              "operate/install/",
+		"what is a learner":             "glossary/#learner",
+	} {
+		tb.field("Search the manual").fill(query)
+		waitTrue(t, tb, fmt.Sprintf("%q to find %s", query, place), spreadTimeout, fmt.Sprintf(`(() => {
+			const first = [...document.querySelectorAll("#search-results a")].slice(0, 3).map(({ href }) => href);
+			return first.some((address) => address.includes(%q)) || first.join(" ");
+		})()`, place))
+	}
+
+	tb.field("Search the manual").fill("split vote")
+	tb.find("#search-results [aria-selected=true]").wantText("Glossary › split vote")
+	tb.press("\r")
+	tb.find("tr:target").wantText("no candidate gets a quorum")
+	waitInSight(t, tb, "tr:target")
 }

@@ -154,6 +154,7 @@ func (c *chapter) render(s templateContext) ([]byte, error) {
 		return nil, fmt.Errorf("%s: %w", c.file, err)
 	}
 	c.embedSimulators(doc)
+	c.markEntries(doc)
 	for _, h := range descendants[*ast.Heading](doc) {
 		if h.Level > 1 {
 			link := ast.NewLink()

@@ -44,11 +44,40 @@ func (c *chapter) sections() (sections []*indexedSection) {
 				section.Heading, section.Address = plainText(h, c.source), c.address()+"#"+headingID(h)
 			}
 			sections = append(sections, section)
+		} else if _, isTable := n.(*table.Table); isTable && c.file == glossary {
+			sections = append(sections, c.glossaryEntries(n)...)
 		} else if len(sections) > 0 {
 			sections[len(sections)-1].Text += blockText(n, c.source)
 		}
 	}
 	return sections
+}
+
+// glossary is the chapter in which each row of a table is a search result, and the target of a link.
+const glossary = "learn/glossary.md"
+
+func (c *chapter) glossaryEntries(rows ast.Node) (entries []*indexedSection) {
+	for _, row := range descendants[*table.TableRow](rows) {
+		entries = append(entries, &indexedSection{Page: c.title, Heading: plainText(row.FirstChild(), c.source),
+			Address: c.address() + "#" + c.entryID(row), Text: blockText(row.LastChild(), c.source)})
+	}
+	return entries
+}
+
+// entryID returns the id of a glossary's entry: "split-vote".
+func (c *chapter) entryID(row *table.TableRow) string {
+	term := strings.ReplaceAll(plainText(row.FirstChild(), c.source), ",", "")
+	return strings.ToLower(strings.ReplaceAll(term, " ", "-"))
+}
+
+// markEntries gives the glossary's entries their ids.
+func (c *chapter) markEntries(doc ast.Node) {
+	if c.file != glossary {
+		return
+	}
+	for _, row := range descendants[*table.TableRow](doc) {
+		row.SetAttributeString("id", []byte(c.entryID(row)))
+	}
 }
 
 // blockText returns the text of a block on one line, with a space at its end.

@@ -230,6 +230,22 @@ func TestManualHasTopLevelDocumentsAndSearchIndex(t *testing.T) {
 	}
 }
 
+func TestGlossaryEntriesAreSearchResults(t *testing.T) {
+	o := sources(t)
+	writeFile(t, o.docs, "README.md", "# Manual")
+	writeFile(t, o.docs, glossary,
+		"# Glossary\n\n| Term | Meaning |\n|---|---|\n| split vote | no `quorum` |\n| term | a period |")
+	files := pack(t, o)
+	for file, want := range map[string]string{
+		"docs/learn/glossary/index.html": `<tr id="split-vote">`,
+		"docs/search.json":               `"split vote","address":"docs/learn/glossary/#split-vote","text":"no quorum "`,
+	} {
+		if !strings.Contains(files[file], want) {
+			t.Errorf("%s lacks %s:\n%s", file, want, files[file])
+		}
+	}
+}
+
 func TestThousands(t *testing.T) {
 	for n, want := range map[int]string{0: "0", 999: "999", 1000: "1,000", 1234567: "1,234,567"} {
 		if got := thousands(n); got != want {
