@@ -175,9 +175,11 @@ export class StageScene extends HTMLElement {
     let actions: Action[];
     let title: [string, string];
     if ("server" in what) {
-      const { view } = this.#player.stage;
+      const { stage } = this.#player,
+        { view } = stage;
       if (!moment.servers[what.server] || (view.playground && what.server >= view.servers)) return;
-      actions = serverActions(what.server, moment, view);
+      // Actions take effect at the playhead, which the picture reaches only after a step's animation.
+      actions = serverActions(what.server, stage.moment(), view);
       title = [timeline.servers[what.server]!.name, ""];
     } else {
       const flight = moment.flights.get(what.message);

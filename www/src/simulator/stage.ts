@@ -467,14 +467,20 @@ export class Stage {
     return this.#lesson?.goals.map((goal, i) => ({ ...goal, done: this.view.done[i] === true })) ?? [];
   }
 
+  /** Returns the servers and the messages at the playhead. The next call may change the result in place. */
+  moment(): Moment {
+    this.#moment = momentOf(this.timeline, this.#place, this.#moment);
+    return this.#moment;
+  }
+
   /** Returns the state at the playhead. */
   state(): StageState {
-    const { servers } = this.timeline;
-    this.#moment = momentOf(this.timeline, this.#place, this.#moment);
+    const { servers } = this.timeline,
+      moment = this.moment();
     const name = (index: number | null) => (index === null ? null : Number(servers[index]!.id));
     return {
       at: this.#at,
-      servers: this.#moment.servers.map((s, index) => ({
+      servers: moment.servers.map((s, index) => ({
         id: name(index)!,
         up: s.up,
         cut: s.cut,
@@ -486,7 +492,7 @@ export class Stage {
         commitIndex: s.commitIndex,
         lastApplied: s.lastApplied,
       })),
-      messages: [...this.#moment.flights.values()].map((f) => ({
+      messages: [...moment.flights.values()].map((f) => ({
         number: f.message,
         from: name(f.from)!,
         to: name(f.to)!,
