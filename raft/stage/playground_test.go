@@ -57,7 +57,8 @@ func TestPlaygroundStartsWithRunningServers(t *testing.T) {
 			t.Errorf("with %d servers it starts with\n%s", servers, l.story.Text())
 		}
 		start := l.story.Text()
-		if l.act("crash 1, play 1s, " + startOver); l.story.Text() != start {
+		l.act("crash 1, play 1s, " + startOver)
+		if l.story.Text() != start {
 			t.Errorf("it starts over with\n%s", l.story.Text())
 		}
 	}
@@ -199,7 +200,8 @@ func (l *learner) takeOfferedMove(random *rand.Rand, mayBeUnsafe bool) {
 		return
 	}
 	before := l.story.at
-	if l.act(moves[random.IntN(len(moves))]); l.story.at == before {
+	l.act(moves[random.IntN(len(moves))])
+	if l.story.at == before {
 		l.failf("the last move was refused")
 	}
 }

@@ -19,7 +19,8 @@ func (tb *tab) stepUntil(t *testing.T, condition string) {
 	t.Helper()
 	for range 200 {
 		var holds bool
-		if tb.eval(fmt.Sprintf(`stage.step(0).then(() => ((s) => %s)(stage.state()))`, condition), &holds); holds {
+		tb.eval(fmt.Sprintf(`stage.step(0).then(() => ((s) => %s)(stage.state()))`, condition), &holds)
+		if holds {
 			return
 		}
 		tb.button("Next event").click()

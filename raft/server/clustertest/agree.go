@@ -55,7 +55,8 @@ func (c *Cluster[M]) readStates() (states []*state) {
 		reads.Add(1)
 		m.server.ReadFunc(0, func(at node.ReadResult, err error) {
 			defer reads.Done()
-			if s.err = err; err == nil {
+			s.err = err
+			if err == nil {
 				s.index = at.Index
 				s.snapshot, s.err = snapshotOf(m.machine)
 			}
