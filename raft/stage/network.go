@@ -217,11 +217,11 @@ func (w *World) setIsolated(id raft.ID, isolated bool) {
 	}
 }
 
-// isCutOff reports whether a server is isolated, or on a side of a partition that has no majority. Its links to
-// isolated servers do not count, because the picture shows those servers as the cause.
+// isCutOff reports whether a server is isolated, or on a side of a partition that has no majority. Isolated
+// servers count for neither side, because the picture shows them as the cause of their cut links.
 func (w *World) isCutOff(h *host) bool {
 	apart := w.countHosts(func(other *host) bool { return !other.isolated && w.cutLinks[link{h.id, other.id}] })
-	return h.isolated || 2*apart >= len(w.hosts)
+	return h.isolated || 2*apart >= w.countHosts(func(other *host) bool { return !other.isolated })
 }
 
 func (w *World) network(args) {

@@ -96,15 +96,47 @@ func (w *World) requests() []action {
 	return requests
 }
 
-// partitionMoves lets a server join those that are cut off, as long as they remain a minority.
+// partitionMoves lets a server join those that are cut off, as long as they remain a minority, or leave them again.
 func (w *World) partitionMoves(h *host) []action {
+	if w.isCutOff(h) {
+		return w.reconnectMoves(h)
+	}
 	minority := w.ids(w.isCutOff)
-	if len(minority) == 0 || w.isCutOff(h) || 2*(len(minority)+1) > len(w.hosts) {
+	if len(minority) == 0 || 2*(len(minority)+1) > len(w.hosts) {
 		return nil
 	}
 	majority := w.ids(func(other *host) bool { return other != h && !w.isCutOff(other) })
 	return []action{{"Cut off together with " + enumerate(w.names(w.isCutOff)),
 		"partition " + joinIDs(append(minority, h.id), ",") + " " + joinIDs(majority, ",")}}
+}
+
+// reconnectMoves moves a server to the largest other side of a partition. The page's own "Reconnect" would connect it to
+// all sides at once. If each server that is cut off is alone, that makes no difference.
+func (w *World) reconnectMoves(h *host) []action {
+	if w.countHosts(func(other *host) bool { return w.isCutOff(other) && !other.isolated }) == 0 {
+		return nil
+	}
+	var sides [][]raft.ID
+	largest := -1
+	for _, first := range w.hosts {
+		side := w.ids(func(other *host) bool { return other != h && !w.cutLinks[link{first.id, other.id}] })
+		if first == h || side[0] != first.id {
+			continue
+		}
+		if w.cutLinks[link{h.id, first.id}] && (largest < 0 || len(side) > len(sides[largest])) {
+			largest = len(sides)
+		}
+		sides = append(sides, side)
+	}
+	if largest < 0 { // another server reaches both sides, so the cut links form no partition
+		return nil
+	}
+	sides[largest] = append(sides[largest], h.id)
+	command := "partition"
+	for _, side := range sides {
+		command += " " + joinIDs(side, ",")
+	}
+	return []action{{"Reconnect", command}}
 }
 
 // membershipMoves asks the leader to add a server to the voters or to remove it, by joint consensus.

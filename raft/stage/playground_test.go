@@ -134,6 +134,34 @@ func TestPlaygroundChangesMembersAndTakesSnapshots(t *testing.T) {
 	l.stepUntil("voters 3")
 }
 
+// The picture shows cut links only by marking servers as cut off.
+func TestPlaygroundMarksExactlyTheServersThatAreCutOff(t *testing.T) {
+	for walk := range uint64(30) {
+		l, random := newPlayer(t, 3+2*int(walk%3)), rand.New(rand.NewPCG(1, walk))
+		for range 25 {
+			i := random.IntN(len(l.story.hosts))
+			command := fmt.Sprint("cut ", i+1)
+			if l.story.isCutOff(l.story.hosts[i]) {
+				command = fmt.Sprint("heal ", i+1)
+			}
+			for _, move := range l.page.Playground.ServerMoves[i] {
+				if move.Label == "Reconnect" || strings.HasPrefix(move.Label, "Cut off") && random.IntN(2) == 0 {
+					command = move.Command
+				}
+			}
+			l.act(command)
+			w := l.story.World
+			for _, a := range w.hosts {
+				for _, b := range w.hosts {
+					if !w.isCutOff(a) && w.cutLinks[link{a.id, b.id}] != w.isCutOff(b) {
+						l.failf("the picture is wrong about the link from S%d to S%d", a.id, b.id)
+					}
+				}
+			}
+		}
+	}
+}
+
 func TestPreVoteCanBeSwitched(t *testing.T) {
 	for command, raisesTerm := range map[string]bool{"extension prevote": false, "extension prevote off": true} {
 		l := newPlayer(t, 3)

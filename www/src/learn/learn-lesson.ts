@@ -175,7 +175,7 @@ export class LearnLesson extends HTMLElement {
     this.#playing = playing;
     this.#reached = view.done.filter(Boolean).length;
     if (this.#reached !== before) this.#hintsShown = 0; // they were for another goal
-    if (this.#reached > 0) this.#setAsking(false);
+    if (this.#reached > 0 || view.stuck !== "") this.#setAsking(false);
     this.#drawGoals(this.#lesson);
     this.#drawButtons(this.#lesson);
     this.#drawHint();

@@ -8,7 +8,8 @@ export function serverActions(index: number, moment: Moment, view: View): Action
   const id = index + 1,
     server = moment.servers[index]!,
     more = view.playground?.serverMoves[index] ?? (server.up ? requests(id, moment) : []);
-  return [...faults(id, server), ...more];
+  // One of the playground's moves replaces a fault of the same name, in its place.
+  return [...new Map([...faults(id, server), ...more].map((action) => [action.label, action])).values()];
 }
 
 function faults(id: number, server: ServerNow): Action[] {

@@ -150,11 +150,12 @@ export class StageScene extends HTMLElement {
     set(this.#narration, "data-caption", caption !== "");
     set(this.#narration, "data-error", this.#errorTimer > 0);
     set(this.#continue, "hidden", caption === "");
-    const shown = `${place} ${playing} ${caption}`;
+    const isOpening = stage.opened === undefined,
+      shown = `${place} ${playing} ${caption} ${isOpening}`;
     if (this.#errorTimer > 0 || (shown === this.#narrated && from === Infinity)) return;
     this.#narrated = shown;
     // A lesson's primary button names the next action.
-    const invitation = stage.lessonNumber > 0 ? "" : invitationFor(timeline.servers.length);
+    const invitation = stage.lessonNumber > 0 || isOpening ? "" : invitationFor(timeline.servers.length);
     say(this.#message, caption || narration(timeline, moment, view, playing) || invitation);
   }
 
