@@ -64,7 +64,7 @@ type Config struct {
 	// write is acknowledged when only that server has it. The event loop calls Devices, so it must not block.
 	Devices func() [][]raft.ID
 	// AlwaysOn, if set, returns the members that are meant to run all the time, in a cluster whose other members come
-	// and go. With a fixed quorum, they get and keep a majority of the votes. The event loop calls AlwaysOn, so it must
+	// and go. With a fixed quorum, they vote in preference to the others. The event loop calls AlwaysOn, so it must
 	// not block.
 	AlwaysOn func() []raft.ID
 	// RemoveAfter is how long a member may be disconnected before this server, as the leader, removes it. A voter

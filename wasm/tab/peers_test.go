@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft"
 	"tabraft/raft/testkit/must"
 	"tabraft/signaling"
 )
@@ -31,9 +32,28 @@ func TestPeersKeepTheirMajority(t *testing.T) {
 	}
 }
 
-func (s peerScenario) run(t *testing.T, w *world) {
-	var peers, visitors []*testServer
-	if s.visitorsFirst {
+func TestPeerCanStopAfterTheVisitorsHaveLeft(t *testing.T) {
+	for _, gap := range []time.Duration{0, time.Second, 10 * time.Second, 2 * time.Minute} {
+		for i := range 6 {
+			visitorsFirst, stops := i&1 == 1, i>>1
+			t.Run(fmt.Sprint(gap, visitorsFirst, stops), func(t *testing.T) {
+				inRoom(t, func(t *testing.T, w *world) {
+					peers, visitors := w.startPeersAndVisitors(visitorsFirst)
+					for _, v := range visitors {
+						v.Crash()
+					}
+					time.Sleep(gap)
+					peers[stops].Crash()
+					peers[(stops+1)%3].must(put("with two peers", "yes"))
+				})
+			})
+		}
+	}
+}
+
+// startPeersAndVisitors fills a fixed room with three peers and four visitors.
+func (w *world) startPeersAndVisitors(visitorsFirst bool) (peers, visitors []*testServer) {
+	if visitorsFirst {
 		visitors = append(visitors, w.startFirst(), w.join(), w.join(), w.join())
 		w.awaitVoters(visitors...)
 	} else {
@@ -46,6 +66,11 @@ func (s peerScenario) run(t *testing.T, w *world) {
 		visitors = append(visitors, w.join())
 	}
 	time.Sleep(5 * time.Second)
+	return peers, visitors
+}
+
+func (s peerScenario) run(t *testing.T, w *world) {
+	peers, visitors := w.startPeersAndVisitors(s.visitorsFirst)
 	for _, peer := range peers[:s.down] {
 		peer.Crash()
 	}
@@ -82,11 +107,16 @@ func TestNewPeerReplacesALostOne(t *testing.T) {
 			peers = append(peers, w.start(signaling.KindNative, w.newHome()))
 		}
 		w.awaitVoters(peers...)
-		visitors := []*testServer{w.join(), w.join()}
+		w.join()
+		w.join()
 		peers[0].Leave()
 		time.Sleep(10 * time.Second)
 		peers[0] = w.start(signaling.KindNative, w.newHome())
 		time.Sleep(2 * time.Minute)
-		w.awaitVoters(append(peers, visitors...)...)
+		want := []raft.ID{peers[0].id, peers[1].id, peers[2].id}
+		slices.Sort(want)
+		if voters := peers[0].State().Configuration.Voters; !slices.Equal(voters, want) {
+			t.Errorf("the voters are %v, want the peers %v", voters, want)
+		}
 	})
 }

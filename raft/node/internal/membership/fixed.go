@@ -11,8 +11,8 @@ import (
 // replace a voter that has disconnected. So a large room keeps its quorum when many of its guests leave.
 //
 // Members that are always on vote in preference to the others, which are called visitors. Once they have a majority of
-// Policy.Voters, the cluster must not come to depend on visitors, who may all leave at once. So an always-on voter that
-// is gone keeps its vote, and visitors give up theirs until it returns.
+// Policy.Voters, the cluster must not come to depend on visitors, who may all leave at once. So visitors give up their
+// votes, and an always-on voter that is gone keeps its vote until another always-on member can take it.
 
 const (
 	// ReplaceVoterAfter is how long a voter must be disconnected before a learner replaces it. Reloading a page takes
@@ -40,7 +40,7 @@ func (p *Policy) fixedVoters(c *Cluster, voters, learners []raft.ID) (_, _ []raf
 
 	gone = without(gone, without(gone, voters...)...) // without those that were just replaced
 	switch alwaysOn := c.alwaysOn(voters); {
-	case len(alwaysOn) < p.majority() || len(c.alwaysOn(gone)) == 0:
+	case len(alwaysOn) < p.majority():
 		voters = p.promote(voters, c.visitors(ready), gone)
 	case c.majorityAnswered(alwaysOn, moment{time: c.Now - promoteWithin}):
 		voters = alwaysOn
