@@ -9,7 +9,7 @@ import (
 
 // logoutPage leaves and deletes its room when any tab calls logOut(). logs() lists the site's stored logs.
 const logoutPage = `import { deleteRoom, join } from "tabraft"
-	const cluster = await join(), { link } = cluster.state().room
+	const cluster = await join({ storage: "diary" }), { link } = cluster.state().room
 	const hearing = new BroadcastChannel("logout")
 	window.logOut = () => new BroadcastChannel("logout").postMessage("")
 	hearing.onmessage = async () => {
@@ -18,8 +18,8 @@ const logoutPage = `import { deleteRoom, join } from "tabraft"
 	}
 	window.logs = async () => {
 		const root = await navigator.storage.getDirectory()
-		const files = await Array.fromAsync((await root.getDirectoryHandle("tabraft", { create: true })).keys())
-		const databases = (await indexedDB.databases()).map(({ name }) => name).filter((name) => name !== "tabraft")
+		const files = await Array.fromAsync((await root.getDirectoryHandle("diary", { create: true })).keys())
+		const databases = (await indexedDB.databases()).map(({ name }) => name).filter((name) => name.includes("/"))
 		return [...files, ...databases]
 	}`
 
@@ -46,7 +46,7 @@ func TestLogoutInAllTabsErasesTheRoom(t *testing.T) {
 // leaveOrphans stores a file and a database without a server, as an interrupted deletion did in earlier releases. It
 // also stores the empty file of a server that is being created, and a file of the application's own.
 const leaveOrphans = `(async () => {
-	const folder = await (await navigator.storage.getDirectory()).getDirectoryHandle("tabraft", { create: true })
+	const folder = await (await navigator.storage.getDirectory()).getDirectoryHandle("diary", { create: true })
 	const files = { "00000000000000aa-a": "private", "00000000000000aa-b": "", "00000000000000cc-a": "", notes: "own" }
 	for (const [name, text] of Object.entries(files)) {
 		const file = await (await folder.getFileHandle(name, { create: true })).createWritable()
@@ -54,7 +54,7 @@ const leaveOrphans = `(async () => {
 		await file.close()
 	}
 	await new Promise((resolve) => {
-		indexedDB.open("tabraft/00000000000000bb").onsuccess = ({ target }) => resolve(target.result.close())
+		indexedDB.open("diary/00000000000000bb").onsuccess = ({ target }) => resolve(target.result.close())
 	})
 })()`
 

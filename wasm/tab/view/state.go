@@ -55,7 +55,7 @@ type State struct {
 	// The generated name of this server.
 	Name string `json:"name"`
 	// Id of this device: 16 hex digits that all tabs of this browser share. Unlike id, it is the same after every
-	// reload and in every room, until the site's data is deleted.
+	// reload and in every room of one storage, until the site's data is deleted.
 	Device raft.ID `json:"device"`
 	// The room, and its invitation.
 	Room RoomState `json:"room"`

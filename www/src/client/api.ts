@@ -203,7 +203,7 @@ export interface State extends Standing {
   /** The generated name of this server. */
   name: string;
   /** Id of this device: 16 hex digits that all tabs of this browser share. Unlike id, it is the same after every
-   * reload and in every room, until the site's data is deleted. */
+   * reload and in every room of one storage, until the site's data is deleted. */
   device: string;
   /** The room, and its invitation. */
   room: { name: string; link: string; guest: boolean; needsNewLink: boolean };
@@ -731,8 +731,8 @@ export declare function join(options?: Options): Promise<Tabraft>;
 
 /**
  * Deletes this browser's data and key of the room with this invite link; other devices keep theirs. It rejects with
- * "taken" while a page of this browser has the room open, so call leave() first. Of the options, it needs `storage` and
- * `program`, if join() does.
+ * "taken" while a page of this browser has the room open, so call leave() first. The options `storage` and `program`
+ * default to those that this page has passed to join().
  */
 export declare function deleteRoom(link: string, options?: Options): Promise<void>;
 

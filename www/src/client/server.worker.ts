@@ -82,6 +82,7 @@ async function run({ program, page, connects }: StartMessage): Promise<void> {
   await runGo(go, await WebAssembly.instantiate(program, go.importObject));
   receive = () => {};
   post({ ended: `exit code ${code}\n${output.lastWords().join("\n")}`.trim() });
+  close(); // a late callback, such as that of a released lock, would report that the program has exited
 }
 
 /** Deletes the storage's orphans: before a deletion is answered, or soon after a page's own server has started. */

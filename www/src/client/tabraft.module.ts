@@ -60,10 +60,15 @@ async function askVite(cached: string): Promise<string> {
   return /^export default "(.*?)"/.exec(module)?.[1] ?? cached.replace("/.vite/deps/", "/tabraft/build/npm/");
 }
 
+/** What this page has passed to join(). They are the defaults of deleteRoom(), which would otherwise find nothing. */
+const joined: { storages: Set<string>; program?: Options["program"] } = { storages: new Set(["tabraft"]) };
+
 export async function join(options: Options = {}): Promise<Tabraft> {
   if (typeof document === "undefined" || typeof Worker === "undefined") throw failure("failed", needsPage);
   const { room, key, storage = "tabraft", quorum } = options;
   checkQuorum(quorum);
+  joined.storages.add(storage);
+  joined.program = options.program;
   if (room === undefined || (room === "new" && !key)) {
     const cluster = await joinRoom(room === undefined ? "" : newRoom, options);
     followKey(storage, cluster, true);
@@ -143,8 +148,15 @@ export async function deleteRoom(link: string, options: Options = {}): Promise<v
     throw failure("failed", "deleteRoom() needs a browser page.");
   }
   if (typeof link !== "string") throw failure("invalid", "write deleteRoom(link), with the room's state().room.link");
-  const [program] = await Promise.all([load(options.program), afterLeaving()]);
-  const page = { delete: true, fragment: link.slice(link.indexOf("#") + 1), storage: options.storage ?? "tabraft" };
+  const [program] = await Promise.all([load(options.program ?? joined.program), afterLeaving()]);
+  // A room's ID is unique, so whichever of these storages has it is the one that the caller means.
+  for (const storage of options.storage === undefined ? joined.storages : [options.storage]) {
+    await deleteFrom(storage, link, program);
+  }
+}
+
+async function deleteFrom(storage: string, link: string, program: WebAssembly.Module): Promise<void> {
+  const page = { delete: true, fragment: link.slice(link.indexOf("#") + 1), storage };
   const failed = await new Promise<Failure | null>((resolve) => {
     new Server<string>(
       { program, script: scriptOf(WORKER) },
