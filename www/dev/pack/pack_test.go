@@ -233,7 +233,7 @@ func TestManualHasTopLevelDocumentsAndSearchIndex(t *testing.T) {
 func TestGlossaryEntriesAreSearchResults(t *testing.T) {
 	o := sources(t)
 	writeFile(t, o.docs, "README.md", "# Manual")
-	writeFile(t, o.docs, glossary,
+	writeFile(t, o.docs, "learn/glossary.md",
 		"# Glossary\n\n| Term | Meaning |\n|---|---|\n| split vote | no `quorum` |\n| term | a period |")
 	files := pack(t, o)
 	for file, want := range map[string]string{

@@ -13,6 +13,7 @@ const location = { hash: "" };
 Object.assign(globalThis, { localStorage, location });
 
 const room = (name: string, guest = false): State["room"] => ({
+  needsNewLink: false,
   name,
   guest,
   link: `http://localhost/#room=${name}&key=k`,

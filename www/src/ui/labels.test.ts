@@ -70,7 +70,7 @@ function state(more: Partial<State> = {}): State {
     id: "b2",
     name: "otter",
     device: "",
-    room: { name: "meadow", link: "", guest: false },
+    room: { name: "meadow", link: "", guest: false, needsNewLink: false },
     cluster: "c",
     role: "follower",
     term: 3,
@@ -308,7 +308,10 @@ test("a leader across a partition is not reported as this server's leader", () =
 
 test("a guest sees that the room was created elsewhere", () => {
   assert.equal(roomText(state()), "room meadow");
-  assert.equal(roomText(state({ room: { name: "meadow", link: "", guest: true } })), "guest in room meadow");
+  assert.equal(
+    roomText(state({ room: { name: "meadow", link: "", guest: true, needsNewLink: false } })),
+    "guest in room meadow",
+  );
 });
 
 test("the warning about a new link names the offline servers", () => {
