@@ -35,10 +35,11 @@ func (p *Policy) fixedVoters(c *Cluster, voters, learners []raft.ID) (_, _ []raf
 		}
 	}
 	members := slices.Concat(voters, learners)
-	replaceable := slices.Concat(gone, without(c.visitors(voters), append(gone, c.ID)...))
+	connectedVisitors := without(c.visitors(voters), gone...)
+	replaceable := slices.Concat(gone, without(connectedVisitors, c.ID))
 	voters = p.promote(voters, c.alwaysOn(ready), replaceable)
 
-	gone = without(gone, without(gone, voters...)...) // without those that were just replaced
+	gone = among(gone, voters) // without those that were just replaced
 	switch alwaysOn := c.alwaysOn(voters); {
 	case len(alwaysOn) < p.majority():
 		voters = p.promote(voters, c.visitors(ready), gone)
@@ -85,4 +86,10 @@ func (p *Policy) withoutNeeded(c *Cluster, silent []raft.ProgressStatus) (remova
 func (p *Policy) majority() int { return p.Voters/2 + 1 }
 
 func (c *Cluster) visitors(ids []raft.ID) []raft.ID { return without(ids, c.AlwaysOn...) }
-func (c *Cluster) alwaysOn(ids []raft.ID) []raft.ID { return without(ids, c.visitors(ids)...) }
+func (c *Cluster) alwaysOn(ids []raft.ID) []raft.ID { return among(ids, c.AlwaysOn) }
+
+// among returns those of ids that set contains, in their order.
+func among(ids, set []raft.ID) []raft.ID {
+	others := without(ids, set...)
+	return without(ids, others...)
+}
