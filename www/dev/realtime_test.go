@@ -33,8 +33,8 @@ var harmless = map[string]string{
 	"raft/node Example":                            "an example has no virtual time; its calls wait for their results",
 	"wasm/internal/mesh TestClosedWhileConnecting": "it sleeps to vary a moment, and any moment must work",
 
-	"raft/lab/suite TestNoCallReachesAServerBeforeMakeReturns": "suite.Run calls Make in virtual time",
-	"raft/lab/harness/kvsuite .Get":                            "suite.Run calls a Clerk in virtual time",
+	"raft/lab/harness/engine TestNoCallReachesAServerBeforeMakeReturns": "engine.Run calls Make in virtual time",
+	"raft/lab/harness/kvsuite .Get":                                     "engine.Run calls a Clerk in virtual time",
 }
 
 // The fast tier runs on any computer and under any load, so its results must not depend on real time.

@@ -14,7 +14,7 @@ export interface ProgramOutput {
 export interface Outcome {
   test: string;
   seed: number;
-  /** The verdict of package suite, as in `tabraft lab run -json`. */
+  /** The verdict of package engine, as in `tabraft lab run -json`. */
   verdict: TestResult["verdict"];
   /** True if the run passes, but the lab has a finding, which the other fields then describe. */
   beyond?: boolean;

@@ -102,7 +102,7 @@ export interface Blame {
   text: string;
 }
 
-/** suite.ShortRun */
+/** engine.ShortRun */
 export interface ShortRun {
   test: string;
   seed: string;
@@ -183,7 +183,7 @@ export interface Change {
   lost?: boolean;
 }
 
-/** suite.Failure */
+/** engine.Failure */
 export interface Failure {
   kind: string;
   message: string;
@@ -210,7 +210,7 @@ export interface Failure {
   panicIn?: string;
 }
 
-/** suite.Experiment */
+/** engine.Experiment */
 export interface Experiment {
   site?: Site;
   maxCPU: number;
@@ -231,7 +231,7 @@ export interface Seat {
   me: number;
 }
 
-/** suite.Gauge */
+/** engine.Gauge */
 export interface Gauge {
   what: string;
   unit: string;
@@ -300,14 +300,14 @@ export interface NotYet {
   steps?: number[];
 }
 
-/** suite.Loop */
+/** engine.Loop */
 export interface Loop {
   server: string;
   calls: Code[];
   still: number;
 }
 
-/** suite.Site */
+/** engine.Site */
 export interface Site {
   code: Code;
   caller?: Code;

@@ -1,11 +1,11 @@
-// Package kvsuite has the lab's versions of the courses' tests for key/value services. They run on package suite, with
+// Package kvsuite has the lab's versions of the courses' tests for key/value services. They run on package engine, with
 // the same virtual time, seeds, limits and reports as the Raft tests.
 //
 // Most of the course's tests are one test with different parameters: clients write and read while messages are dropped,
 // the network is partitioned, and servers crash. The courses look for lost, duplicated and reordered writes. This
 // package checks the whole history for linearizability, which detects those errors too. Its check always ends.
 //
-// A step that the course's test of that year lacks must cost no points, so it runs inside suite.Base.ExtraSteps. Its
+// A step that the course's test of that year lacks must cost no points, so it runs inside engine.Base.ExtraSteps. Its
 // failure is then only a finding, unless the test also fails without it. Put such steps last where possible, because
 // after them every failure needs that second run.
 //

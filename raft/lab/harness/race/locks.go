@@ -36,7 +36,7 @@ func objectAt(p unsafe.Pointer) *object {
 	return o
 }
 
-// onLock is the hook by which package suite delays the student's calls of Lock.
+// onLock is the hook by which package engine delays the student's calls of Lock.
 //
 //go:linkname onLock tabraft.onLock
 var onLock func(pc uintptr, function string)

@@ -68,7 +68,7 @@ var ResendsMatched = define("resends-acknowledged-entries", ruleInfo{
 	}},
 })
 
-// The rules about locks. Package suite detects their violations by inspecting goroutine stacks.
+// The rules about locks. Package engine detects their violations by inspecting goroutine stacks.
 
 var RPCUnderLock = define("rpc-under-lock", ruleInfo{
 	statement: "A server does not hold its lock during an RPC.",

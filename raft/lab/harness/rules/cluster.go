@@ -2,7 +2,7 @@ package rules
 
 import "time"
 
-// MaxDelay is the longest time by which a run in virtual time delays a goroutine: see suite.HasDelays.
+// MaxDelay is the longest time by which a run in virtual time delays a goroutine: see engine.HasDelays.
 const MaxDelay = 2 * time.Millisecond
 
 // Config holds the settings of an Observer.

@@ -9,7 +9,7 @@
 //
 // A finding is certain if the run shows two facts that contradict the paper, such as two votes of one server in one
 // term. It is reported even if the course's test passes, but it never decides the course's verdict, and reports label
-// it "Broken" only after a safety violation is observed (see suite.Judge). Four principles keep false positives rare:
+// it "Broken" only after a safety violation is observed (see engine.Judge). Four principles keep false positives rare:
 //
 //   - Only promises that other servers rely on count. For example, a candidate that has lost may vote for another
 //     server in the same term.

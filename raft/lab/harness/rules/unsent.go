@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// This file has what package suite needs to blame a failure on a field that gob has left out.
+// This file has what package engine needs to blame a failure on a field that gob has left out.
 
 // SawRestart reports whether a server has started more than once.
 func (o *Observer) SawRestart() bool {

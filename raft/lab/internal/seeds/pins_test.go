@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/harness/engine"
 	"tabraft/raft/testkit/must"
 )
 
@@ -18,11 +18,11 @@ const updateCommand = "TABRAFT_TIERS=lab go test ./raft/lab/internal/seeds -run 
 
 // describe returns a line for each run, which differs if the run does. A digest covers only the events of Rafts, so the
 // RPCs and their bytes stand for the clients of a service.
-func describe(t *testing.T, results []suite.Result) string {
+func describe(t *testing.T, results []engine.Result) string {
 	t.Helper()
 	var lines strings.Builder
 	for _, r := range results {
-		if r.Verdict != suite.Passed || r.Digest == "" {
+		if r.Verdict != engine.Passed || r.Digest == "" {
 			t.Fatalf("seed %d: %s", r.Seed, r.Text(""))
 		}
 		fmt.Fprintf(&lines, "%s seed=%d digest=%s rpcs=%d bytes=%d\n", r.Test, r.Seed, r.Digest, r.RPCs, r.Bytes)

@@ -47,7 +47,7 @@ import (
 
 const (
 	// RunLimit is the default of Options.Limit. The slowest run of a correct Raft can take two minutes, and a Raft that
-	// never rests should reach a limit of suite.Meter first.
+	// never rests should reach a limit of engine.Meter first.
 	RunLimit = 10 * time.Minute
 	// compileLimit is the time that wazero may take to compile a submission to native code.
 	compileLimit = 10 * time.Minute

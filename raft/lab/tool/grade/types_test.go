@@ -4,9 +4,9 @@ import (
 	"reflect"
 	"testing"
 
+	"tabraft/raft/lab/harness/engine"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/harness/runner"
-	"tabraft/raft/lab/suite"
 	"tabraft/raft/testkit/tstypes"
 )
 
@@ -24,9 +24,9 @@ import type { Timeline } from "../../pictures/timeline";
 		Types: map[reflect.Type]string{
 			reflect.TypeFor[rules.Timeline](): "Timeline",
 			reflect.TypeFor[runner.Blame]():   "Blame",
-			reflect.TypeFor[suite.Failure]():  "Failure",
-			reflect.TypeFor[suite.Gauge]():    "Gauge",
-			reflect.TypeFor[suite.Verdict]():  `TestResult["verdict"]`,
+			reflect.TypeFor[engine.Failure](): "Failure",
+			reflect.TypeFor[engine.Gauge]():   "Gauge",
+			reflect.TypeFor[engine.Verdict](): `TestResult["verdict"]`,
 		},
 		Nullable: []string{
 			"grade.Scorecard.Tests",

@@ -1,4 +1,4 @@
-// Variables that let package suite delay and count goroutines. The hooks are in 6-delays.patch and 8-work.patch.
+// Variables that let package engine delay and count goroutines. The hooks are in 6-delays.patch and 8-work.patch.
 
 package runtime
 

@@ -7,7 +7,7 @@ import (
 	_ "unsafe" // for go:linkname
 )
 
-// seededRead, if package suite has set it, replaces the operating system's random bytes. With this hook, suite need not
+// seededRead, if package engine has set it, replaces the operating system's random bytes. With this hook, it need not
 // import this package, which would slow down the build of every Raft.
 //
 //go:linkname seededRead tabraft.seededRead

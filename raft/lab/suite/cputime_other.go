@@ -1,8 +1,0 @@
-//go:build !unix && !windows
-
-package suite
-
-import "time"
-
-// processorTime returns the time since the process began. The processor time is not available here.
-func processorTime() time.Duration { return time.Since(processStart) }
