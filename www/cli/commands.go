@@ -8,7 +8,7 @@ import (
 	"io"
 	"os"
 
-	"tabraft/raft/lab/tool/grade"
+	"tabraft/raft/lab/tool/grade/sandbox"
 )
 
 // commands are the subcommands, in the order of the help.
@@ -17,12 +17,12 @@ var commands = []command{
 	{"peer", "run a Raft server without a browser", peer},
 	{"sim", "test the Raft core in a deterministic simulator", simulate},
 	{"lab", "write, test and grade Raft implementations", runLab},
-	{grade.HostCommand, "", gradeHost},
+	{sandbox.Command, "", runSandbox},
 }
 
-// gradeHost is the subprocess in which package grade runs untrusted code.
-func gradeHost(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	if err := grade.Host(ctx, args, os.Stdin, stdout); err != nil {
+// runSandbox is the subprocess in which package grade runs untrusted code.
+func runSandbox(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+	if err := sandbox.Main(ctx, args, os.Stdin, stdout); err != nil {
 		fmt.Fprintln(stderr, err)
 		return exitFailed
 	}

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"tabraft/raft/lab/tool/checkout/sample"
-	"tabraft/raft/lab/tool/grade"
+	"tabraft/raft/lab/tool/grade/sandbox"
 	"tabraft/raft/lab/tool/toolchain"
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/released"
@@ -23,7 +23,7 @@ import (
 func TestMain(m *testing.M) {
 	// These tests run before the site is built. The browser tests check the real pages of a report.
 	reportPage = func(data any) ([]byte, error) { return json.Marshal(data) }
-	if len(os.Args) > 1 && (os.Args[1] == grade.HostCommand || os.Args[1] == "lab") {
+	if len(os.Args) > 1 && (os.Args[1] == sandbox.Command || os.Args[1] == "lab") {
 		os.Exit(Run(context.Background(), os.Args[1:], os.Stdout, os.Stderr))
 	}
 	os.Setenv("GOWORK", "off") // the race tier builds these tests in a workspace, which a student does not have

@@ -22,8 +22,7 @@
 //	runs.go         decides how often a test runs; schedule.go predicts that for the plan
 //	delays.go       chooses the seeds, and notices a failure that needs the lab's delays
 //	realtime.go     notices code that virtual time cannot judge
-//	worker.go       drives a sandbox process and enforces time limits
-//	host.go         the sandbox process; disk.go is its file system
+//	worker.go       drives a process of package sandbox, and enforces time limits
 //	outputs.go      checks that the results can be written
 //	write.go        writes the results; disclosure.go limits what students see
 //	tables.go       keeps the tables that a teacher has edited, and those of other assignments
@@ -58,7 +57,7 @@ type Options struct {
 	Points *Points
 	// Folder receives the results. Results that an earlier call saved there are reused.
 	Folder string
-	// Host is the command line that starts a sandbox process, up to but excluding HostCommand.
+	// Host is the command line that starts a sandbox process, up to but excluding sandbox.Command.
 	Host []string
 	// Parallel is how many builds and sandboxes run at the same time.
 	Parallel int

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft/lab/tool/grade/sandbox"
 	"tabraft/raft/lab/tool/internal/gradebook"
 	"tabraft/raft/lab/tool/mutants"
 	"tabraft/raft/lab/tool/submission"
@@ -28,8 +29,8 @@ import (
 
 // The tests re-execute this binary to run submissions.
 func TestMain(m *testing.M) {
-	if len(os.Args) > 1 && os.Args[1] == HostCommand {
-		if err := Host(context.Background(), os.Args[2:], os.Stdin, os.Stdout); err != nil {
+	if len(os.Args) > 1 && os.Args[1] == sandbox.Command {
+		if err := sandbox.Main(context.Background(), os.Args[2:], os.Stdin, os.Stdout); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
 		}

@@ -1,4 +1,8 @@
-package grade
+// Package sandbox is the process in which the grader runs a submission. The submission runs in wazero, and can access
+// only its own memory, its standard streams and an in-memory disk (disk.go). Its clock and random numbers are derived
+// from the seed, as in the browser (raft/lab/harness/seeded), so runs are deterministic. Only a request for real time
+// uses this computer's clock.
+package sandbox
 
 import (
 	"bytes"
@@ -25,10 +29,6 @@ import (
 	"tabraft/raft/lab/tool/builder"
 )
 
-// host.go: the sandbox process. A submission runs in wazero, and can access only its own memory, its standard streams
-// and an in-memory disk (disk.go). Its clock and random numbers are derived from the seed, as in the browser
-// (raft/lab/harness/seeded), so runs are deterministic. Only a request for real time uses this computer's clock.
-
 const (
 	// memoryPages is the memory limit of a submission, in pages of 64 KiB.
 	memoryPages = 448 << 20 >> 16
@@ -47,20 +47,20 @@ var environment = [][2]string{
 	{"PWD", workDir}, {"HOME", "/home/student"}, {"USER", "student"}, {"GOMEMLIMIT", "300MiB"},
 }
 
-// HostCommand is the hidden subcommand that calls Host.
-const HostCommand = "grade-sandbox"
+// Command is the hidden subcommand that calls Main.
+const Command = "grade-sandbox"
 
-// Host is the main function of a sandbox process, which its parent starts as
+// Main is the main function of a sandbox process, which its parent starts as
 //
-//	PROGRAM HostCommand FILE CACHE
+//	PROGRAM Command FILE CACHE
 //
 // FILE is the compiled submission, and CACHE is wazero's compilation cache. The files in the optional folder FILE.data
 // appear in the submission's working directory.
 //
-// Host writes an empty line when it is ready. It then reads one runner.Request per line, and replies with a
+// Main writes an empty line when it is ready. It then reads one runner.Request per line, and replies with a
 // builder.Result or with exam questions, all as JSON. Each reply is preceded by heartbeats, which are lines with the
 // process's CPU time in nanoseconds. The first heartbeat marks the start of the run.
-func Host(ctx context.Context, args []string, in io.Reader, out io.Writer) error {
+func Main(ctx context.Context, args []string, in io.Reader, out io.Writer) error {
 	if len(args) != 2 {
 		return errors.New("this command is for tabraft lab grade only")
 	}
@@ -72,7 +72,7 @@ func Host(ctx context.Context, args []string, in io.Reader, out io.Writer) error
 	if err != nil {
 		return err
 	}
-	data, err := readData(args[0] + dataSuffix)
+	data, err := readData(args[0] + DataSuffix)
 	if err != nil {
 		return err
 	}
@@ -82,12 +82,12 @@ func Host(ctx context.Context, args []string, in io.Reader, out io.Writer) error
 	}
 	defer cache.Close(ctx)
 	config := wazero.NewRuntimeConfig().WithCompilationCache(cache).WithMemoryLimitPages(memoryPages)
-	engine := wazero.NewRuntimeWithConfig(ctx, config)
-	defer engine.Close(ctx)
-	if _, err := wasi_snapshot_preview1.Instantiate(ctx, engine); err != nil {
+	wasm := wazero.NewRuntimeWithConfig(ctx, config)
+	defer wasm.Close(ctx)
+	if _, err := wasi_snapshot_preview1.Instantiate(ctx, wasm); err != nil {
 		return err
 	}
-	compiled, err := engine.CompileModule(experimental.WithCompilationWorkers(ctx, runtime.GOMAXPROCS(0)), program)
+	compiled, err := wasm.CompileModule(experimental.WithCompilationWorkers(ctx, runtime.GOMAXPROCS(0)), program)
 	if err != nil {
 		return err
 	}
@@ -97,7 +97,7 @@ func Host(ctx context.Context, args []string, in io.Reader, out io.Writer) error
 		return err
 	}
 	ctx = experimental.WithMemoryAllocator(ctx, linear)
-	box := &sandbox{engine: engine, compiled: compiled, data: data}
+	box := &sandbox{wasm: wasm, compiled: compiled, data: data}
 	box.heartbeat = func() {
 		if _, err := fmt.Fprintln(out, int64(cpuTime())); err != nil {
 			os.Exit(1) // the parent is gone, and nothing else would end this run
@@ -147,7 +147,7 @@ func (m *memory) Free() {
 
 // A sandbox runs a compiled submission, in a new instance for each request.
 type sandbox struct {
-	engine    wazero.Runtime
+	wasm      wazero.Runtime
 	compiled  wazero.CompiledModule
 	data      map[string][]byte // the files in the working directory
 	heartbeat func()
@@ -193,7 +193,7 @@ func (s *sandbox) run(ctx context.Context, o runner.Request) (builder.Result, js
 	for _, variable := range environment {
 		config = config.WithEnv(variable[0], variable[1])
 	}
-	module, err := s.engine.InstantiateModule(ctx, s.compiled, config)
+	module, err := s.wasm.InstantiateModule(ctx, s.compiled, config)
 	if module != nil {
 		module.Close(ctx)
 	}
@@ -217,7 +217,8 @@ func crashOutput(stderr string, err error) string {
 	if exit := (*sys.ExitError)(nil); errors.As(err, &exit) {
 		status = exit.ExitCode()
 	} else if err != nil { // a WebAssembly trap
-		return stderr + "\n" + FirstLine(err.Error())
+		trap, _, _ := strings.Cut(err.Error(), "\n")
+		return stderr + "\n" + trap
 	}
 	if strings.TrimSpace(stderr) == "" {
 		return fmt.Sprintf("exit status %d before the test was over", status)
@@ -249,13 +250,13 @@ type eventFile struct {
 	refusal   string          // why the program has not started the student's code
 }
 
-// maxLine limits the length of an event, in bytes. Results are long, because they include the timeline of a run.
-const maxLine = 64 << 20
+// MaxLine limits the length of an event, in bytes. Results are long, because they include the timeline of a run.
+const MaxLine = 64 << 20
 
 func (s *eventFile) Write(p []byte) (int, error) {
 	for line := range bytes.Lines(p) {
 		s.line = append(s.line, line...)
-		if s.line[len(s.line)-1] != '\n' && len(s.line) < maxLine {
+		if s.line[len(s.line)-1] != '\n' && len(s.line) < MaxLine {
 			break // the rest of the line comes with the next call
 		}
 		if event, ok := bytes.CutPrefix(s.line, s.token); ok {

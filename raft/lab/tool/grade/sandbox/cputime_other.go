@@ -1,6 +1,6 @@
 //go:build !unix && !windows
 
-package grade
+package sandbox
 
 import "time"
 

@@ -1,4 +1,4 @@
-package grade
+package sandbox
 
 import (
 	"errors"
@@ -21,8 +21,8 @@ const (
 	workDir = "/home/student/src/raft"
 	// executable is the path that os.Executable returns in the sandbox: see the toolchain's patches/sandbox.
 	executable = "/tmp/raft.test"
-	// dataSuffix is appended to a program's path to name the folder with its data files.
-	dataSuffix = ".data"
+	// DataSuffix is appended to a program's path to name the folder with its data files.
+	DataSuffix = ".data"
 	// maxDiskBytes limits the total size of files. Further writes succeed but are discarded, so that heavy logging does
 	// not fail a test.
 	maxDiskBytes = 64 << 20
