@@ -30,7 +30,7 @@ func liveFlags(folder string) []string {
 // live, so it rereads the site each time that is repacked.
 func run(sh *shell) error {
 	first := !exists(runSite.stamp())
-	programs := []string{"./signaling/cmd/tabraft"}
+	programs := []string{liveServer()}
 	if first { // a small build of www/dev/pack, without brotli and the manual, compiles sooner
 		programs = append(programs, packTool)
 	}
@@ -65,7 +65,7 @@ func run(sh *shell) error {
 
 // develop serves the site, while www/dev/pack rebuilds it after every change.
 func develop(sh *shell) error {
-	if err := sh.buildLive(runFolder, tabProgram, "./signaling/cmd/tabraft"); err != nil {
+	if err := sh.buildLive(runFolder, tabProgram, liveServer()); err != nil {
 		return err
 	}
 	err := cmp.Or(sh.build(pageFiles...), sh.run("go", "build", "-o", toolPath("pack"), packTool))
@@ -93,20 +93,24 @@ func (sh *shell) serveLive() error {
 	return sh.serve(executable(runFolder+"tabraft", runtime.GOOS), "serve", "-addr", setting("ADDR", ":8080"))
 }
 
+// liveServer returns the smallest main package that can serve the pages with this environment's settings.
+func liveServer() string {
+	if os.Getenv("TABRAFT_BUS") != "" {
+		return "./signaling/cmd/tabraft"
+	}
+	return "./www/dev/tabraft"
+}
+
 // buildLive builds what the first page needs: tab.wasm, and the given programs. The programs are built with the tag
 // live and written to folder.
 func (sh *shell) buildLive(folder string, tab *artifact, programs ...string) error {
-	tags := "live"
-	if os.Getenv("TABRAFT_BUS") != "" {
-		tags += ",bus"
-	}
 	if exists(folder) {
 		sh.say("building the server")
 	} else {
 		sh.say("building the server (up to a minute the first time)")
 	}
 	return runConcurrently(func() error { return sh.build(tab) }, func() error {
-		return sh.run("go", append([]string{"build", "-tags", tags, "-ldflags=-s -w", "-o", folder}, programs...)...)
+		return sh.run("go", append([]string{"build", "-tags", "live", "-ldflags=-s -w", "-o", folder}, programs...)...)
 	})
 }
 

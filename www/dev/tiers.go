@@ -20,7 +20,8 @@ var (
 		"raft/node", "raft/node/tlsnet", "raft/node/wal", "raft/server", "raft/server/clustertest",
 		"raft/lab/labrpc", "raft/lab/harness/room", "raft/lab/textbook",
 		"signaling", "signaling/client", "signaling/relay",
-		"wasm/internal/browser", "wasm/cmd/labroom", "wasm/internal/mesh", "wasm/tab", "www/cli",
+		"wasm/internal/browser", "wasm/cmd/labroom", "wasm/internal/mesh", "wasm/tab",
+		"www/cli", "www/cli/lab", "www/cli/peer", "www/cli/serve", "www/cli/sim",
 	}
 	// jsPackages are tested again under GOOS=js in Node. They ship in pages, but their tests need no browser.
 	jsPackages = []string{
@@ -140,7 +141,7 @@ func smoke(r *testRun) error {
 		return r.skipMissing(part, advice)
 	}
 	tab, later := wasmProgram("smoke/tab", "./wasm/cmd/tab"), pageFiles[1:]
-	if err := sh.buildLive(folder, tab, "./signaling/cmd/tabraft", packTool); err != nil {
+	if err := sh.buildLive(folder, tab, liveServer(), packTool); err != nil {
 		return err
 	}
 	if err := sh.packFirstPage(folder, []*artifact{tab}, later); err != nil {
