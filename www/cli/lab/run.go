@@ -35,10 +35,11 @@ myraft.txtar/kvraft the service on it. Ctrl-C stops and shows the results so far
 type labRunOptions struct {
 	builder.Options
 	builtin, strict, onTextbook, asJSON, race, verbose bool
+	// The race detector that -race uses. Both are false if neither can check the code.
+	gosDetector, labsDetector bool
 
 	files    builder.Reading // the only source of the student's code
-	fallback *raceFallback   // set if -race cannot use Go's detector
-	recorded builder.Replay
+	programs builder.Programs
 	opened   *builder.Package  // stays open for the replay
 	sources  map[string]string // the student's files, once blameField has read them
 
@@ -78,7 +79,6 @@ func labRun(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		return status
 	}
 	o.race = o.race || slices.Contains(strings.Fields(os.Getenv("GOFLAGS")), "-race")
-	o.KeepOutput = o.verbose && !o.asJSON
 	ctx, stop := untilOutputCloses(ctx, &stdout, &stderr)
 	defer stop()
 	passed, err := o.run(ctx, dir, stdout, stderr)
@@ -120,9 +120,7 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 			o.opened.Close()
 		}
 	}()
-	if o.race {
-		o.fallback = newRaceFallback(ctx, temp, stderr)
-	}
+	o.gosDetector = o.race && hasGosDetector(ctx, temp, stderr)
 	var own *ownTests
 	notOwn := checkout.ErrNoTests
 	if !o.builtin && !o.onTextbook && o.Year == 0 {
@@ -140,8 +138,7 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 	if err != nil {
 		return false, err
 	}
-	report.LabsDetector = o.fallback.check() != nil
-	report.Race = o.usesGosDetector() || report.LabsDetector
+	report.Race, report.LabsDetector = o.gosDetector || o.labsDetector, o.labsDetector
 	for _, r := range report.Results {
 		o.blameField(r)
 	}
@@ -150,7 +147,7 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 		if failed := report.Shown(); o.canFindFault(ctx, failed) {
 			report.Blame = o.findFault(*failed, false, io.Discard)
 		}
-		o.fallback.addRaceBehindFailure(ctx, report)
+		o.addRaceBehindFailure(ctx, report)
 		report.UseCommonNames()
 		out := json.NewEncoder(stdout)
 		out.SetIndent("", " ")
@@ -170,7 +167,7 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 	}
 	if report.Shown() != nil && !o.asJSON {
 		o.explain(ctx, report, dir, stdout, stderr)
-		o.fallback.printRaceBehindFailure(ctx, report, stdout)
+		o.printRaceBehindFailure(ctx, report, stdout)
 	}
 	return report.Passed() && !(o.strict && report.Found()), err
 }
@@ -246,9 +243,10 @@ func (o *labRunOptions) runBuiltin(
 	if err != nil {
 		return nil, p.Attribute(ctx, err)
 	}
-	o.recorded = o.builtinReplay(ctx, p, temp)
-	o.fallback.buildBuiltin(ctx, p, temp, o.Options)
-	report, err := o.test(ctx, program, stdout, stderr)
+	builtin := &builder.Program{Path: program, Build: p.BuildVariant}
+	o.programs, o.labsDetector = builder.ForAllTests(builtin), false
+	o.prepare(ctx, builtin, stderr)
+	report, err := o.test(ctx, stdout, stderr)
 	if err != nil {
 		return nil, p.Attribute(ctx, err)
 	}
@@ -271,7 +269,7 @@ func (o *labRunOptions) build(ctx context.Context, p *builder.Package, program s
 		o.Year = p.Year()
 	}
 	p.TestYear, p.OnTextbook, p.Real, o.Cases, o.Source = o.Year, o.onTextbook, o.Real, p.Cases(o.Year), p.Source
-	p.Race = o.usesGosDetector()
+	p.Race = o.gosDetector
 	lab := ""
 	if o.Year != 0 {
 		lab = fmt.Sprintf(" for the lab of %v", o.Year)
@@ -286,8 +284,21 @@ func (o *labRunOptions) build(ctx context.Context, p *builder.Package, program s
 	return nil
 }
 
+// prepare gives a program the settings of the flags. If -race needs the lab's detector, it builds that variant too.
+func (o *labRunOptions) prepare(ctx context.Context, program *builder.Program, stderr io.Writer) {
+	program.Real, program.KeepOutput = o.Real, o.verbose && !o.asJSON
+	if !o.race || o.gosDetector {
+		return
+	}
+	if _, err := program.Variant(ctx, builder.ForRaces); err != nil {
+		fmt.Fprintln(stderr, "not checked for data races, because", builder.WhyUnchecked(err))
+		return
+	}
+	o.labsDetector = true
+}
+
 // test runs the tests. If each runs only once, it prints the results as they arrive.
-func (o *labRunOptions) test(ctx context.Context, program string, stdout, stderr io.Writer) (*builder.Report, error) {
+func (o *labRunOptions) test(ctx context.Context, stdout, stderr io.Writer) (*builder.Report, error) {
 	results := &reporter{warnings: map[string]bool{}}
 	progress := newProgress(stderr)
 	o.Done = func(r engine.Result, done, of int) {
@@ -307,8 +318,8 @@ func (o *labRunOptions) test(ctx context.Context, program string, stdout, stderr
 	options.Stalled = func(test string, seed uint64, text string) {
 		progress.print(fmt.Sprintf("Test%s with seed %d %s.", test, seed, text))
 	}
-	options.RaceCheck = o.fallback.check()
-	report, err := builder.Run(ctx, program, options)
+	options.CheckRaces = o.labsDetector
+	report, err := o.programs.Run(ctx, options)
 	progress.clear()
 	fmt.Fprint(stdout, results.later)
 	return report, err

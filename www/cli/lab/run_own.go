@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"tabraft/raft/lab/harness/engine"
 	"tabraft/raft/lab/harness/runner"
@@ -19,12 +18,10 @@ import (
 	"tabraft/raft/lab/tool/toolchain"
 )
 
-// ownTests holds the compiled tests of a course checkout, as opposed to the lab's built-in tests.
+// ownTests describes the tests of a course checkout, as opposed to the lab's built-in tests.
 type ownTests struct {
-	cases    []engine.Case
-	programs map[string]*checkout.Program // keyed by test name
-	replays  map[string]builder.Replay    // keyed by test name
-	service  bool
+	cases   []engine.Case
+	service bool
 }
 
 // openOwn opens the packages that contain the course's tests. root is the checkout's root directory, or "" if
@@ -77,22 +74,22 @@ func (o *labRunOptions) buildOwn(ctx context.Context, at, temp string, stderr io
 		printUntestedParts(&text, o.files, at)
 		return nil, &usageError{errors.New(strings.TrimSpace(text.String()))}
 	}
-	own := &ownTests{programs: map[string]*checkout.Program{}, replays: map[string]builder.Replay{}}
+	own := &ownTests{}
+	o.programs = builder.Programs{}
 	for i, p := range packages {
 		tests := slices.DeleteFunc(p.Tests(), func(test string) bool {
-			return !slices.Contains(chosen, test) || own.programs[test] != nil
+			return !slices.Contains(chosen, test) || o.programs[test] != nil
 		})
 		own.service = p.IsService()
 		if len(tests) == 0 {
 			continue
 		}
-		program := &checkout.Program{Path: toolchain.Executable(temp, "tests"+strconv.Itoa(i)), Dir: temp}
-		program.Tester, program.Real, program.KeepOutput = p.TesterInStacks(), o.Real, o.KeepOutput
+		program := p.Program(toolchain.Executable(temp, "tests"+strconv.Itoa(i)), temp)
 		if root != "" {
 			program.Dir = filepath.Join(root, filepath.FromSlash(p.Folder))
 		}
 		fmt.Fprintf(stderr, "building the checkout's own tests in %s\n", p.Folder)
-		p.Race = o.usesGosDetector()
+		p.Race = o.gosDetector
 		explains, err := p.Build(ctx, "", program.Path)
 		if err != nil {
 			return nil, err
@@ -100,11 +97,9 @@ func (o *labRunOptions) buildOwn(ctx context.Context, at, temp string, stderr io
 		if !explains && !p.IsService() {
 			fmt.Fprintln(stderr, "the lab cannot instrument this labrpc, so failures have no rule or diagram")
 		}
-		o.fallback.buildOwn(ctx, p, program, tests)
-		replay := ownReplay(ctx, p, program)
+		o.prepare(ctx, program, stderr)
 		for _, test := range tests {
-			own.replays[test] = replay
-			own.cases, own.programs[test] = append(own.cases, engine.Case{Name: test, Service: true}), program
+			own.cases, o.programs[test] = append(own.cases, engine.Case{Name: test, Service: true}), program
 		}
 	}
 	return own, nil
@@ -137,14 +132,8 @@ func (o *labRunOptions) runOwn(
 ) (*builder.Report, error) {
 	asked := *o
 	o.Cases, o.Run = own.cases, ""
-	o.Once = func(ctx context.Context, test engine.Case, seed uint64, stalled func(string)) (builder.Result, error) {
-		return own.programs[test.Name].Watch(ctx, test.Name, seed, stalled)
-	}
 	o.Replay = o.replay(at, "Test")
-	o.recorded = func(ctx context.Context, test string, seed uint64, until time.Duration) (builder.Result, error) {
-		return own.replays[test](ctx, test, seed, until)
-	}
-	report, err := o.test(ctx, "", stdout, stderr)
+	report, err := o.test(ctx, stdout, stderr)
 	if err != nil {
 		return nil, err
 	}
@@ -160,7 +149,7 @@ func (o *labRunOptions) runOwn(
 	o.scanDelays = func(failed builder.Result) {
 		fmt.Fprintf(stderr, "checking whether %s fails because one line was delayed\n", failed.Test)
 		progress := newProgress(stderr)
-		own.programs[failed.Test].ScanDelays(ctx, failed.Result, checkout.MaxScanCPU, progress.show)
+		checkout.ScanDelays(ctx, o.programs.Of(failed.Test), failed.Result, checkout.MaxScanCPU, progress.show)
 		progress.clear()
 	}
 	return report, nil
@@ -209,7 +198,8 @@ func (o *labRunOptions) compareWithBuiltin(
 		alike, err = builder.FailAlike(ctx, program, failed, o.Options)
 	}
 	if alike != nil && wantsLine && !o.race {
-		recorded := o.builtinReplay(ctx, p, temp).Record(ctx, *alike)
+		builtin := &builder.Program{Path: program, Build: p.BuildVariant}
+		recorded := builtin.Record(ctx, *alike)
 		o.blameField(recorded)
 		printAlike(out, recorded, failed, again)
 	}

@@ -8,16 +8,12 @@ import (
 	"io"
 	"os"
 	"strings"
-	"sync"
-	"time"
 
 	"tabraft/raft/input"
 	"tabraft/raft/lab/harness/engine"
 	"tabraft/raft/lab/harness/shell"
 	"tabraft/raft/lab/tool/builder"
-	"tabraft/raft/lab/tool/checkout"
 	"tabraft/raft/lab/tool/submission"
-	"tabraft/raft/lab/tool/toolchain"
 	"tabraft/raft/lab/tool/unexported"
 )
 
@@ -34,7 +30,7 @@ func (o *labRunOptions) explain(ctx context.Context, report *builder.Report, dir
 	case ctx.Err() == nil:
 		// The replay takes longer than the run did, so it must not hold back the diagnosis.
 		fmt.Fprintf(stderr, "examining Test%s%s\n", r.Test, knownSoFar(f))
-		if r = o.recorded.Record(ctx, r); cmp.Or(r.Failure, r.Beyond) != f {
+		if r = o.programs.Of(r.Test).Record(ctx, r); cmp.Or(r.Failure, r.Beyond) != f {
 			source = ", from a recorded replay"
 		}
 	}
@@ -126,29 +122,4 @@ func (o *labRunOptions) blameField(r builder.Result) {
 		}
 	}
 	f.BlameField(unexported.Find(o.sources, f.Unsent))
-}
-
-// builtinReplay returns the Replay for the lab's own tests.
-func (o *labRunOptions) builtinReplay(ctx context.Context, p *builder.Package, temp string) builder.Replay {
-	return o.ReplayIn(func() (string, error) {
-		program := toolchain.Executable(temp, "recorded")
-		return program, p.BuildRecorded(ctx, program)
-	}, engine.Complete)
-}
-
-// ownReplay returns the Replay for the tests of a checkout's package. plain is the test program without recording.
-func ownReplay(ctx context.Context, p *checkout.Package, plain *checkout.Program) builder.Replay {
-	program := plain.Variant("-recorded")
-	build := sync.OnceValue(func() error {
-		recorded := *p
-		recorded.Recorded = true
-		_, err := recorded.Build(ctx, "", program.Path)
-		return err
-	})
-	return func(ctx context.Context, test string, seed uint64, until time.Duration) (builder.Result, error) {
-		if err := build(); err != nil {
-			return builder.Result{}, err
-		}
-		return program.Replay(ctx, test, seed, until)
-	}
 }

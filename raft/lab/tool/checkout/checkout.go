@@ -1,4 +1,4 @@
-// Package checkout builds the tests that are included in a course's checkout, and runs them in virtual time. The
+// Package checkout builds the tests that are included in a course's checkout, to run in virtual time. The
 // verdict is thus the course's own, for any year or university. The lab only explains the verdict.
 //
 // The checkout is never modified. Build compiles a copy of the packages that the tests need, with a patched Go whose
@@ -9,9 +9,7 @@
 //	merge.go     a teacher's clean copy with a student's files
 //	hooks.go     the hooks
 //	processes.go keeps the servers of 2026 in one process
-//	build.go     the test binary
-//	races.go     the same with the lab's race detector
-//	run.go       runs the test binary natively
+//	build.go     the test binary, which a builder.Program runs; record.go instruments it
 //	scan.go      finds the line whose delay fails a test
 package checkout
 
@@ -55,12 +53,10 @@ type Package struct {
 	Folder string
 	// Download lets the build of a submission fetch modules.
 	Download bool
-	// Recorded makes Build instrument the student's code, for Program.Replay.
-	Recorded bool
 	// Race builds the tests with Go's race detector.
 	Race bool
 
-	checksRaces bool // see BuildForRaces
+	variant builder.Variant // see BuildVariant
 
 	checkout fs.FS
 	imports  *submission.Resolver
