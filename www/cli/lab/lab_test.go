@@ -153,7 +153,7 @@ func TestLabUsage(t *testing.T) {
 	for line, want := range map[string]string{
 		"": "lab new", "dance": "no command", "run": "takes one folder", "run a b": "takes one folder",
 		"run -year 1999 x": "want 2016 or later", "run -speed 3 x": "not defined", "run nowhere": clitest.NoSuchFile,
-		"serve ../../raft/lab/service/kvsrv1": "is a service",
+		"serve ../../../raft/lab/service/kvsrv1": "is a service",
 	} {
 		if status, _, errs := lab(t, strings.Fields(line)...); status == command.ExitOK || !strings.Contains(errs, want) && !strings.Contains(errs, "Usage") {
 			t.Errorf("tabraft lab %s: status %d, %s", line, status, errs)
