@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"tabraft/raft"
 )
 
 // The leader that admits a new server crashes before the change is committed. The next leader appends more than one
@@ -32,6 +34,23 @@ func TestJoinAfterAdmittingLeaderDiesInABusyCluster(t *testing.T) {
 					t.Errorf("the new server ended: %v", err)
 				}
 			})
+		})
+	}
+}
+
+// The manual lets an operator stop another server once the new one reports that it votes. What the leader reports is
+// not enough, because the others may not have that entry yet.
+func TestServerThatReportsItsVoteToleratesAFailure(t *testing.T) {
+	for _, victim := range []raft.ID{1, 2} {
+		withCluster(t, func(t *testing.T, c *cluster) {
+			c.form(2)
+			late := c.start(3)
+			c.until("it reports three voters", 10*time.Second, func() bool {
+				conf := late.Status().Configuration
+				return len(conf.Voters) == 3 && !conf.Joint()
+			})
+			c.servers[victim].crash()
+			c.propose(late, "a")
 		})
 	}
 }

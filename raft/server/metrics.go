@@ -35,7 +35,7 @@ func (s *Server) ServeMetrics(w http.ResponseWriter, _ *http.Request) {
 	}
 	write("tabraft_leader_id", "The leader's id, or 0 if this server knows none.", uint64(leader))
 	write("tabraft_term", "Raft's term. It rises with each election.", st.Term)
-	write("tabraft_voters", "Servers that vote.", len(st.Configuration.Voters))
+	write("tabraft_voters", "Servers that vote.", votersOf(st.Configuration))
 	write("tabraft_outdated_servers", "Members that run an older tabraft.", len(st.Outdated))
 	write("tabraft_log_index", "The last log entry here.", st.LastIndex)
 	write("tabraft_commit_index", "The last committed log entry, as far as this server knows.", st.CommitIndex)
@@ -71,4 +71,13 @@ func (s *Server) ServeMetrics(w http.ResponseWriter, _ *http.Request) {
 		func(p raft.ProgressStatus) any { return lagOf(st, p) })
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
 	_, _ = fmt.Fprint(w, out.String()) // an error means that the client has gone
+}
+
+// votersOf counts the voters. A joint configuration needs a majority of both of its sets, so a server that is being
+// added does not let the cluster tolerate more failures yet.
+func votersOf(conf raft.Configuration) int {
+	if conf.Joint() {
+		return min(len(conf.Voters), len(conf.Outgoing))
+	}
+	return len(conf.Voters)
 }

@@ -26,3 +26,19 @@ func TestManualShowsTheStatus(t *testing.T) {
 		t.Errorf("the manual does not show\n%s", &page)
 	}
 }
+
+func TestServerThatIsBeingAddedIsNotCountedAsAVoter(t *testing.T) {
+	two, three := []raft.ID{1, 2}, []raft.ID{1, 2, 4}
+	for _, c := range []struct {
+		conf raft.Configuration
+		want int
+	}{
+		{raft.Configuration{Voters: three, Outgoing: two}, 2},
+		{raft.Configuration{Voters: two, Outgoing: three}, 2},
+		{raft.Configuration{Voters: three}, 3},
+	} {
+		if got := votersOf(c.conf); got != c.want {
+			t.Errorf("%v has %d voters", c.conf, got)
+		}
+	}
+}

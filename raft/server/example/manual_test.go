@@ -298,7 +298,7 @@ func TestEveryCommandOfTheManual(t *testing.T) {
 	m.start(fourth, 4)
 	m.want("blue", "Mia", 4)
 	m.await(4, "/metrics", "\ntabraft_recovering 0\n")
-	m.await(1, "/metrics", "\ntabraft_voters 3\n")
+	m.await(4, "/metrics", "\ntabraft_voters 3\n")
 	m.survivesEachStop(fourth, 1, 2, 4)
 
 	// Section "Status".
