@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,6 +14,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"tabraft/www/dev/internal/atomicfile"
 )
 
 // goFlags are the flags of every go command, so that all targets share Go's build cache. The Makefile and the lab
@@ -131,18 +132,4 @@ func executable(name, goos string) string {
 	return name
 }
 
-// writeFile writes a file and creates its folder. It leaves the file alone if the content is unchanged. A target
-// that runs beside this one never sees half of the content.
-func writeFile(name, content string) error {
-	if old, err := os.ReadFile(name); err == nil && string(old) == content {
-		return nil
-	}
-	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
-		return err
-	}
-	partial := fmt.Sprintf("%s.%x", name, rand.Uint64())
-	if err := os.WriteFile(partial, []byte(content), 0o644); err != nil {
-		return err
-	}
-	return os.Rename(partial, name)
-}
+func writeFile(name, content string) error { return atomicfile.Write(name, []byte(content)) }

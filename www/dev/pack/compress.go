@@ -12,6 +12,8 @@ import (
 	"runtime"
 	"strings"
 	"sync"
+
+	"tabraft/www/dev/internal/atomicfile"
 )
 
 // Files of more than large bytes are always compressed at a fast level. For Go's compiler, the best level would take
@@ -134,19 +136,5 @@ func (c compressor) cached(cache string, p *siteFile) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Write to a temporary file and rename it, so that an interrupted run leaves no incomplete file. The temporary name
-	// is random, because two files may have the same content.
-	partial, err := os.CreateTemp(cache, "*.partial")
-	if err != nil {
-		return nil, err
-	}
-	_, err = partial.Write(body)
-	if err = errors.Join(err, partial.Close()); err != nil {
-		return nil, err
-	}
-	err = os.Rename(partial.Name(), name)
-	if _, missing := os.Stat(name); err != nil && missing == nil { // Windows does not replace a file that is being read
-		err = os.Remove(partial.Name())
-	}
-	return body, err
+	return body, atomicfile.Write(name, body)
 }

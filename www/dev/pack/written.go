@@ -1,16 +1,15 @@
 package main
 
 import (
-	"bytes"
 	"errors"
 	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
-	"time"
+
+	"tabraft/www/dev/internal/atomicfile"
 )
 
 // manifestName is the file in the output folder that lists what pack has written there.
@@ -37,36 +36,13 @@ func write(out string, pieces []*siteFile, plain bool) error {
 			if _, err := os.Stat(name); p.onDisk && err == nil {
 				continue
 			}
-			if err := replaceFile(name, body); err != nil {
+			if err := atomicfile.Write(name, body); err != nil {
 				return err
 			}
 		}
 		p.onDisk = true
 	}
 	return keepOnly(out, written)
-}
-
-// replaceFile gives a file new content atomically, so a reader gets either version whole.
-func replaceFile(name string, body []byte) error {
-	if old, err := os.ReadFile(name); err == nil && bytes.Equal(old, body) {
-		return nil
-	}
-	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
-		return err
-	}
-	partial := name + ".partial"
-	defer os.Remove(partial)
-	if err := os.WriteFile(partial, body, 0o644); err != nil {
-		return err
-	}
-	// Windows does not replace a file that is being read, so wait there for the download to end.
-	const maxWait, pause = 30 * time.Second, 100 * time.Millisecond
-	for end := time.Now().Add(maxWait); ; time.Sleep(pause) {
-		err := os.Rename(partial, name)
-		if err == nil || runtime.GOOS != "windows" || time.Now().After(end) {
-			return err
-		}
-	}
 }
 
 // keepOnly removes the files that an earlier run wrote into the folder and this run did not, and records the list of
@@ -87,5 +63,5 @@ func keepOnly(out string, written []string) error {
 		}
 	}
 	slices.Sort(written)
-	return replaceFile(list, []byte(strings.Join(written, "\n")+"\n"))
+	return atomicfile.Write(list, []byte(strings.Join(written, "\n")+"\n"))
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"tabraft/raft/testkit/must"
+	"tabraft/www/dev/internal/atomicfile"
 	"tabraft/www/internal/site"
 )
 
@@ -67,7 +68,7 @@ func TestPageFindsItsAssetDuringARepack(t *testing.T) {
 	must.Succeed(t, write(out, version(1), true))
 	s := site.New(os.DirFS(out))
 	for _, p := range version(200) {
-		must.Succeed(t, replaceFile(out+"/"+p.target, p.raw))
+		must.Succeed(t, atomicfile.Write(out+"/"+p.target, p.raw))
 		download(t, s, "/"+download(t, s, "/", nil), nil)
 	}
 }

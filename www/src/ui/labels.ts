@@ -159,7 +159,7 @@ export function formatList(names: readonly string[]): string {
 
 /** Formats an integer with thousands separators: 12345 as "12,345". */
 export function formatThousands(n: number): string {
-  return String(n).replace(/\B(?=(\d{3})+$)/g, ",");
+  return n.toLocaleString("en-US");
 }
 
 /** Formats a size in bytes: 12345 as "12 KB". 1 KB is 1000 bytes. */
