@@ -128,7 +128,7 @@ func TestUnpackNamesOfOtherEncodings(t *testing.T) {
 }
 
 func TestUnpackSaysWhatIsWrong(t *testing.T) {
-	locked := zipped("raft.go", "package raft\n")
+	locked, deep := zipped("raft.go", "package raft\n"), strings.Repeat("a/", MaxName/2)+"raft.go"
 	for _, signature := range []string{"PK\x03\x04", "PK\x01\x02"} { // both headers have an encryption flag
 		i := bytes.Index(locked, []byte(signature))
 		locked[i+map[string]int{"PK\x03\x04": 6, "PK\x01\x02": 8}[signature]] |= 1
@@ -160,7 +160,10 @@ func TestUnpackSaysWhatIsWrong(t *testing.T) {
 			"longer than 64 MiB"},
 		"an archive in an archive": {gzipped(gzipped(gzipped(gzipped([]byte("-- raft.go --\n"))))),
 			"inside 4 other archives"},
-		"a very long file": {make([]byte, MaxArchive+1), "leave out what is not Go"},
+		"a long path in a .zip": {zipped(deep, "package raft\n"), "a path of more than 1024 bytes"},
+		"a long path in a .tar": {tarred(deep, "package raft\n"), "a path of more than 1024 bytes"},
+		"a long path in a text": {[]byte("-- " + deep + " --\npackage raft\n"), "a path of more than 1024 bytes"},
+		"a very long file":      {make([]byte, MaxArchive+1), "leave out what is not Go"},
 	} {
 		if files, err := Unpack(c.archive); err == nil || files != nil || !strings.Contains(err.Error(), c.words) {
 			t.Errorf("%s: %v, want %q", name, err, c.words)

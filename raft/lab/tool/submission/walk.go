@@ -27,6 +27,8 @@ const (
 	MaxDepth = 4
 	// maxUnpacked limits the bytes that an Unpacker decompresses.
 	maxUnpacked = 1 << 30
+	// MaxName limits the path of an entry, in bytes. No computer with macOS could have made a longer one.
+	MaxName = 1024
 )
 
 // An Entry is a file or a symbolic link in an archive.
@@ -122,6 +124,9 @@ func openZip(r, in io.Reader) (*zip.Reader, error) {
 
 func unzip(z *zip.Reader, depth int, visit func(Entry) error) error {
 	for _, f := range z.File {
+		if err := checkLength(f.Name); err != nil {
+			return err
+		}
 		e := Entry{
 			Name: EntryName(f.Name), Size: int64(min(f.UncompressedSize64, maxUnpacked)),
 			IsLink: f.Mode()&fs.ModeSymlink != 0, Depth: depth,
@@ -152,6 +157,9 @@ func untar(r io.Reader, depth int, visit func(Entry) error) error {
 		if err != nil && !errors.Is(err, tar.ErrInsecurePath) {
 			return damaged(err)
 		}
+		if err := checkLength(f.Name); err != nil {
+			return err
+		}
 		e := Entry{Name: EntryName(f.Name), Size: f.Size, IsLink: f.Typeflag == tar.TypeSymlink, Depth: depth}
 		if e.Name == "" || !e.IsLink && f.Typeflag != tar.TypeReg {
 			continue
@@ -177,6 +185,9 @@ func walkText(r io.Reader, depth int, visit func(Entry) error) error {
 		return err
 	}
 	for _, f := range files {
+		if err := checkLength(f.Name); err != nil {
+			return err
+		}
 		if !fs.ValidPath(f.Name) {
 			return fmt.Errorf("%q is not a valid file name", f.Name)
 		}
@@ -185,6 +196,15 @@ func walkText(r io.Reader, depth int, visit func(Entry) error) error {
 		if err := visit(entry); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// checkLength refuses a name that is longer than MaxName, because the work on a path grows with the square of its depth.
+func checkLength(name string) error {
+	if len(name) > MaxName {
+		return fmt.Errorf("it has a path of more than %d bytes, which begins with %.40q; pack it without that file",
+			MaxName, name)
 	}
 	return nil
 }
