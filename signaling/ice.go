@@ -7,7 +7,6 @@ import (
 	"crypto/sha1" // coturn's credential format requires SHA-1
 	"crypto/sha256"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -16,58 +15,6 @@ import (
 	"strings"
 	"time"
 )
-
-// ParseICE validates an ICE server's URL from the command line: `stun:`, `stuns:`, `turn:` or `turns:`, a host, and
-// an optional port. A TURN URL may end in `?transport=tcp` or `?transport=udp` (RFC 7064, 7065). One malformed URL
-// would make browsers refuse every connection.
-func ParseICE(s string) (string, error) {
-	fail := func(format string, args ...any) (string, error) {
-		return "", fmt.Errorf("ICE server %q: "+format, append([]any{redact(s)}, args...)...)
-	}
-	if len(s) > MaxICEFieldBytes {
-		return "", fmt.Errorf("an ICE server may have at most %d characters", MaxICEFieldBytes)
-	}
-	scheme, rest, ok := strings.Cut(s, ":")
-	switch {
-	case !ok:
-		return fail("write stun:host:port or turn:host:port")
-	case scheme != "stun" && scheme != "stuns" && !IsRelay(s):
-		return fail("unknown scheme %q: use stun, stuns, turn or turns", scheme)
-	case strings.Contains(rest, "@"):
-		return fail("omit the user and password: each client gets its own credentials")
-	}
-	host, query, hasQuery := strings.Cut(rest, "?")
-	switch {
-	case hasQuery && !IsRelay(s):
-		return fail("nothing may follow the port of a STUN server: leave out ?%s", query)
-	case hasQuery && query != "transport=udp" && query != "transport=tcp":
-		return fail("after ? only transport=udp or transport=tcp may follow")
-	}
-	if err := checkHostPort(host); err != nil {
-		return fail("%v", err)
-	}
-	return s, nil
-}
-
-// IsRelay reports whether an ICE URL names a TURN server.
-func IsRelay(address string) bool {
-	return strings.HasPrefix(address, "turn:") || strings.HasPrefix(address, "turns:")
-}
-
-// BlockedRelays returns the TURN URLs that Chrome, Edge and Safari ignore because their port is below 1024 and is not
-// 53, 80 or 443 (TurnPort::AllowedTurnPort in libwebrtc). Firefox uses them.
-func BlockedRelays(addresses ...string) (silent []string) {
-	for _, address := range addresses {
-		_, rest, _ := strings.Cut(address, ":")
-		host, _, _ := strings.Cut(rest, "?")
-		_, name, err := net.SplitHostPort(host)
-		port, unknown := net.LookupPort("udp", name)
-		if IsRelay(address) && err == nil && unknown == nil && port < 1024 && port != 53 && port != 80 && port != 443 {
-			silent = append(silent, address)
-		}
-	}
-	return silent
-}
 
 // iceServers returns the ICE servers for a client. Only a client that is not alone in its room gets
 // TURN servers.
@@ -114,7 +61,8 @@ func publicHost(r *http.Request) string {
 }
 
 // builtinURLs returns the URLs of the built-in STUN and TURN server, for a client that connected to host. The port in
-// host may belong to a proxy or be mapped to the STUN port, so the client gets URLs for both ports.
+// host may belong to a proxy or be mapped to the STUN port, so the client gets URLs for both ports, unless
+// browsers block one.
 func (s *Server) builtinURLs(host string) (stun, turn []string) {
 	if s.stunPort == 0 || len(host) > MaxICEFieldBytes/2 || checkHostPort(host) != nil {
 		return nil, nil
@@ -126,6 +74,9 @@ func (s *Server) builtinURLs(host string) (stun, turn []string) {
 	}
 	for _, port := range ports {
 		address := net.JoinHostPort(u.Hostname(), port)
+		if CheckICEPort("stun:"+address) != nil {
+			continue
+		}
 		stun = append(stun, "stun:"+address)
 		if s.relays {
 			turn = append(turn, "turn:"+address, "turn:"+address+"?transport=tcp")
@@ -187,43 +138,6 @@ func Password(secret, user string) string {
 	return base64.StdEncoding.EncodeToString(code.Sum(nil))
 }
 
-// redact removes user and password from an address, for error messages.
-func redact(s string) string {
-	if at := strings.LastIndexByte(s, '@'); at >= 0 {
-		scheme, _, _ := strings.Cut(s, ":")
-		return scheme + ":...@" + s[at+1:]
-	}
-	return s
-}
-
-func checkHostPort(s string) error {
-	host := s
-	if ip := net.ParseIP(s); ip != nil && ip.To4() == nil {
-		return fmt.Errorf("write an IPv6 address in brackets, such as [%s]:3478", s)
-	}
-	if h, port, err := net.SplitHostPort(s); err == nil {
-		if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 { // browsers do not accept service names
-			return fmt.Errorf("%q is not a port", port)
-		}
-		host = h
-	} else if strings.Count(s, ":") == 1 || strings.Contains(s, "]:") {
-		return errors.New("write host:port")
-	}
-	host = strings.TrimSuffix(strings.TrimPrefix(host, "["), "]")
-	switch {
-	case strings.HasPrefix(host, "//"):
-		return errors.New("write it without //")
-	case host == "" || net.ParseIP(host) == nil && strings.ContainsFunc(host, invalidInHost):
-		return errors.New("the host is missing or malformed")
-	}
-	return nil
-}
-
-// invalidInHost reports whether a host name cannot contain r. Internationalized names must be given in Punycode.
-func invalidInHost(r rune) bool {
-	return !('a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' || strings.ContainsRune("-._", r))
-}
-
 // CheckICE checks the addresses in ICE, and that TURN servers among them have a Secret.
 func (cfg Config) CheckICE() error {
 	if most := MaxICEServers - builtinServers; len(cfg.ICE) > most {
@@ -231,6 +145,9 @@ func (cfg Config) CheckICE() error {
 	}
 	for _, address := range cfg.ICE {
 		if _, err := ParseICE(address); err != nil {
+			return err
+		}
+		if err := CheckICEPort(address); err != nil {
 			return err
 		}
 		if IsRelay(address) && cfg.Secret == "" {

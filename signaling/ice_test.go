@@ -33,8 +33,10 @@ func TestParseICE(t *testing.T) {
 		}
 	}
 	for name, cfg := range map[string]Config{
-		"too many":              {ICE: slices.Repeat([]string{"stun:h:1"}, MaxICEServers)},
-		"TURN without a secret": {ICE: []string{"turn:h:1"}},
+		"too many":               {ICE: slices.Repeat([]string{"stun:h:3478"}, MaxICEServers)},
+		"TURN without a secret":  {ICE: []string{"turn:h:3478"}},
+		"STUN on a blocked port": {ICE: []string{"stun:h:3478", "stun:[::1]:10080"}},
+		"TURN on a blocked port": {ICE: []string{"turns:h:5061?transport=tcp"}, Secret: "s"},
 	} {
 		if _, err := New(cfg); err == nil {
 			t.Errorf("%s: accepted", name)
@@ -79,6 +81,8 @@ func TestClientsAreToldTheDefaultPortOfTheirScheme(t *testing.T) {
 		{"http://[2001:db8::1]/", "", "", 8080, "[stun:[2001:db8::1]:8080 stun:[2001:db8::1]:80]"},
 		{"https://h:8443/", "", "", 8080, "[stun:h:8080 stun:h:8443]"},
 		{"https://h/", "", "", 443, "[stun:h:443]"},
+		{"https://h/", "", "", 10080, "[stun:h:443]"}, // Firefox would refuse the whole list
+		{"http://[2001:db8::1]:6000/", "", "", 8080, "[stun:[2001:db8::1]:8080]"},
 	} {
 		r := httptest.NewRequest("GET", c.url, nil)
 		r.Header.Set(c.header, c.value)
@@ -95,15 +99,15 @@ func TestTURNPasswordsForClientsInARoom(t *testing.T) {
 		CredentialTTL: 2 * time.Second,
 		PingInterval:  PingInterval, // also sets how often the server looks for credentials to renew
 	}
-	_, web := start(t, Config{ICE: []string{"stun:h:1"}, Secret: "north", STUNPort: 3478, Relay: true, Limits: limits})
+	_, web := start(t, Config{ICE: []string{"stun:h:2"}, Secret: "north", STUNPort: 3478, Relay: true, Limits: limits})
 	port := web.Listener.Addr().(*net.TCPAddr).Port
 	first := connect(t, web, Hello(tokenA, peer(1, 1)))
-	plain := fmt.Sprintf("[stun:h:1 stun:127.0.0.1:3478 stun:127.0.0.1:%d]", port)
+	plain := fmt.Sprintf("[stun:h:2 stun:127.0.0.1:3478 stun:127.0.0.1:%d]", port)
 	if m := first.expect(TypeWelcome); fmt.Sprint(addresses(m.ICE)) != plain {
 		t.Errorf("alone it was given %v", m.ICE)
 	}
 	second := connect(t, web, Hello(tokenA, peer(2, 1)))
-	want := fmt.Sprintf("[stun:h:1 stun:127.0.0.1:3478 stun:127.0.0.1:%[1]d "+
+	want := fmt.Sprintf("[stun:h:2 stun:127.0.0.1:3478 stun:127.0.0.1:%[1]d "+
 		"turn:127.0.0.1:3478 turn:127.0.0.1:3478?transport=tcp "+
 		"turn:127.0.0.1:%[1]d turn:127.0.0.1:%[1]d?transport=tcp]", port)
 	given := []ICEServer(nil)
