@@ -35,12 +35,16 @@ type nativeSocket struct {
 
 // dial opens a WebSocket. The subprotocol is either a hello (see signaling.Hello) or mqttProtocol.
 func dial(ctx context.Context, url, protocol string) (socket, error) {
-	return dialWith(ctx, websocket.Dialer{Proxy: http.ProxyFromEnvironment}, url, protocol)
+	proxy, err := proxyFor(url)
+	if err != nil {
+		return nil, fmt.Errorf("signaling: %w", err)
+	}
+	return dialWith(ctx, dialerThrough(proxy, nil), url, protocol)
 }
 
 func dialWith(ctx context.Context, dialer websocket.Dialer, url, protocol string) (socket, error) {
 	dialer.Subprotocols = []string{protocol}
-	ws, answer, err := dialer.DialContext(ctx, url, nil)
+	ws, answer, err := handshake(ctx, dialer, url)
 	if errors.Is(err, websocket.ErrBadHandshake) && answer != nil {
 		if answer.StatusCode == http.StatusServiceUnavailable {
 			return nil, errors.New("signaling: the server has too many connections, or is shutting down")
