@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strings"
 
 	"github.com/pion/stun"
 	"github.com/pion/turn/v2"
@@ -59,17 +60,33 @@ type turnDialer struct {
 	config  *tls.Config // nil for the system's CAs
 }
 
-func (d turnDialer) Dial(network, address string) (conn net.Conn, err error) {
+// Dial uses IPv6 too, although pion asks for tcp4.
+func (d turnDialer) Dial(_, address string) (conn net.Conn, err error) {
 	dialer := &net.Dialer{Timeout: connectTimeout}
 	if slices.Contains(d.withTLS, address) {
-		conn, err = tls.DialWithDialer(dialer, network, address, d.config)
+		conn, err = tls.DialWithDialer(dialer, "tcp", withBrackets(address), d.config)
 	} else {
-		conn, err = dialer.Dial(network, address)
+		conn, err = dialer.Dial("tcp", withBrackets(address))
 	}
 	if err != nil {
 		return nil, err
 	}
 	return guardedStream{conn, turn.NewSTUNConn(conn)}, nil
+}
+
+// ResolveUDPAddr also finds a TURN server that has only an IPv6 address. pion's client resolves the server with udp4,
+// even if it has a TCP connection.
+func (n guardedNet) ResolveUDPAddr(network, address string) (*net.UDPAddr, error) {
+	if network == "udp4" {
+		network = "udp" // which prefers IPv4
+	}
+	return n.Net.ResolveUDPAddr(network, withBrackets(address))
+}
+
+// withBrackets corrects an address such as ::1:3478, which pion writes for an IPv6 host.
+func withBrackets(address string) string {
+	colon := strings.LastIndexByte(address, ':')
+	return net.JoinHostPort(strings.Trim(address[:max(colon, 0)], "[]"), address[colon+1:])
 }
 
 var errMalformedTURN = errors.New("the TURN server sent a malformed message")

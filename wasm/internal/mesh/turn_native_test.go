@@ -13,12 +13,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/pion/stun"
 	"github.com/pion/turn/v2"
 
 	"tabraft/raft/testkit/must"
 	"tabraft/signaling"
+	"tabraft/signaling/relay"
 )
 
 var ignoreEvents = Callbacks{
@@ -81,6 +83,35 @@ func TestTURNServerOverTCPCannotCrashAPeer(t *testing.T) {
 		must.Succeed(t, err)
 		_, err = peer.Write(withoutAddress())
 		must.Succeed(t, err)
+	}
+}
+
+func TestPeerGetsARelayedAddressOverEitherIPVersion(t *testing.T) {
+	for _, host := range []string{"127.0.0.1", "[::1]"} {
+		t.Run(host, func(t *testing.T) {
+			listener, err := net.Listen("tcp", host+":0")
+			if err != nil {
+				t.Skip("this computer lacks that address:", err)
+			}
+			defer listener.Close()
+			server, err := relay.New("secret", nil)
+			must.Succeed(t, err)
+			defer server.Close()
+			go func() {
+				if conn, err := listener.Accept(); err == nil {
+					server.ServeStream(conn)
+				}
+			}()
+			user, password := signaling.Credential("secret", "room", time.Now().Add(time.Hour))
+			address, relayed := "turn:"+listener.Addr().String(), make(chan struct{})
+			urls := []string{address, address + "?transport=tcp"}
+			gather(t, signaling.ICEServer{URLs: urls, Username: user, Credential: password}, func(candidate string) {
+				if strings.Contains(candidate, "typ relay") {
+					close(relayed)
+				}
+			})
+			await(t, relayed, "a relayed address")
+		})
 	}
 }
 
