@@ -8,7 +8,6 @@ import (
 	"maps"
 	"net/url"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -72,29 +71,18 @@ type brokerSocket struct {
 
 // dialBroker connects to a broker and subscribes to the room's topics.
 func dialBroker(ctx context.Context, dial dialFunc, address string, room Room, self signaling.Peer) (socket, error) {
-	u, err := url.Parse(strings.TrimPrefix(address, BrokerPrefix))
+	b, err := parseBroker(address)
 	if err != nil {
-		return nil, fmt.Errorf("signaling: the address of the broker: %w", err)
+		return nil, refusedBy(err.Error())
 	}
 	s := &brokerSocket{
-		room: room, self: self, topic: "tabraft",
+		room: room, self: self, topic: b.topic + "/" + room.Token(), ice: b.ice,
 		inbox: make(chan []byte, maxInbox), closed: make(chan struct{}), peers: map[signaling.Peer]time.Time{},
 	}
-	for _, option := range strings.Split(u.Fragment, "&") {
-		switch name, value, _ := strings.Cut(option, "="); name {
-		case "topic":
-			s.topic = value
-		case "stun":
-			s.ice = append(s.ice, signaling.ICEServer{URLs: []string{"stun:" + value}})
-		}
-	}
-	s.topic += "/" + room.Token()
-	user := u.User
-	u.User, u.Fragment = nil, ""
-	if s.raw, err = dial(ctx, u.String(), mqttProtocol); err != nil {
+	if s.raw, err = dial(ctx, b.url, mqttProtocol); err != nil {
 		return nil, err
 	}
-	if err := s.handshake(ctx, user); err != nil {
+	if err := s.handshake(ctx, b.user); err != nil {
 		s.raw.close()
 		return nil, err
 	}

@@ -18,6 +18,6 @@
 // A [Client] keeps one socket to the server, reconnects when it breaks, and calls its [Handler]. Connections between
 // peers continue without the server; only new ones need it. An MQTT broker can replace the server.
 //
-// Read room.go, link.go and encrypt.go (rooms and keys), then client.go and session.go (the connection), dial.go and
-// dial_js.go (WebSockets), and broker.go and mqtt.go.
+// Read room.go, link.go and encrypt.go (rooms and keys), then client.go and session.go (the connection), dial.go,
+// proxy.go and dial_js.go (WebSockets), and broker_address.go, broker.go and mqtt.go.
 package client

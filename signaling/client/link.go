@@ -71,7 +71,10 @@ func (r Room) Link(base string) string {
 // for http, wss for https. It returns the address of an MQTT broker as it is. The error is [ErrBadLink].
 func SignalURL(base string) (string, error) {
 	if strings.HasPrefix(base, BrokerPrefix) {
-		return base, checkBroker(base)
+		if _, err := parseBroker(base); err != nil {
+			return "", fmt.Errorf("%w: %w", ErrBadLink, err)
+		}
+		return base, nil
 	}
 	u, err := parseBase(base)
 	if err != nil {
@@ -80,15 +83,6 @@ func SignalURL(base string) (string, error) {
 	u.Scheme = map[string]string{"http": "ws", "https": "wss"}[u.Scheme]
 	u = u.ResolveReference(&url.URL{Path: strings.TrimPrefix(signaling.Path, "/")})
 	return u.String(), nil
-}
-
-// checkBroker checks the address of an MQTT broker: see broker.go.
-func checkBroker(address string) error {
-	u, err := url.Parse(address)
-	if err != nil || u.Scheme != BrokerPrefix+"ws" && u.Scheme != BrokerPrefix+"wss" || u.Hostname() == "" {
-		return fmt.Errorf("%w: a broker looks like %swss://USER:PASSWORD@HOST/mqtt", ErrBadLink, BrokerPrefix)
-	}
-	return nil
 }
 
 func parseBase(base string) (*url.URL, error) {
