@@ -1,3 +1,4 @@
+// Package input finds links in what users copy and type, also after mail and chat programs have changed them.
 package input
 
 import (

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"tabraft/raft/input"
+	"tabraft/raft/input/textfile"
 	"tabraft/raft/lab/harness/shell"
 	"tabraft/raft/node"
 	"tabraft/raft/node/wal"
@@ -235,7 +236,7 @@ func readLink(name string) (string, error) {
 	if len(file) > maxLinkFile {
 		return "", fmt.Errorf("%s is too long for an invite link", name)
 	}
-	text, err := input.Text(file)
+	text, err := textfile.Read(file)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", name, err)
 	}

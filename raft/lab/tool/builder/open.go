@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"tabraft/raft/input"
+	"tabraft/raft/input/textfile"
 	"tabraft/raft/lab/tool/submission"
 )
 
@@ -53,7 +53,7 @@ func Copy(from Location, module string) (*Package, error) {
 // mark.
 func unreadableGoMod(files fs.FS) bool {
 	saved, err := fs.ReadFile(files, "go.mod")
-	text, bad := input.Text(saved)
+	text, bad := textfile.Read(saved)
 	return err == nil && (bad != nil || text != strings.ReplaceAll(string(saved), "\r\n", "\n"))
 }
 

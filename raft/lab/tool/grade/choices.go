@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/input"
+	"tabraft/raft/input/textfile"
 	"tabraft/raft/lab/tool/internal/gradebook"
 	"tabraft/raft/lab/tool/submission"
 )
@@ -54,7 +54,7 @@ func ClassChoice(file []byte) (choice string, ignored []string, err error) {
 
 // parseChoices returns the choice for the class, and calls forStudent with each other line.
 func parseChoices(file []byte, forStudent func(who, choice string) error) (classChoice string, err error) {
-	text, err := input.Text(file)
+	text, err := textfile.Read(file)
 	if err != nil {
 		return "", err
 	}

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/input"
+	"tabraft/raft/input/textfile"
 	"tabraft/raft/lab/tool/internal/gradebook"
 	"tabraft/raft/lab/tool/submission"
 )
@@ -35,8 +35,8 @@ var (
 // classify records the clues in a file. content is nil if the file is too large to read. classify reports whether the
 // file stands in for the Raft, as opposed to being data or a note beside it.
 func (c *clues) classify(name string, content []byte) (isSubstitute bool) {
-	text, notText := input.Text(content)
-	if errors.Is(notText, input.ErrEncoding) {
+	text, notText := textfile.Read(content)
+	if errors.Is(notText, textfile.ErrEncoding) {
 		text, notText = string(content), nil
 	}
 	c.hasLink = c.hasLink || hasLink(content)
@@ -64,7 +64,7 @@ var webAddress = regexp.MustCompile(`https?://|\bgit@|\bgit(hub|lab)\.`)
 // hasLink reports whether a file is text that contains a URL. PDFs are excluded, because their metadata always has
 // URLs.
 func hasLink(file []byte) bool {
-	text, _ := input.Text(file)
+	text, _ := textfile.Read(file)
 	return !strings.HasPrefix(text, "%PDF") && webAddress.MatchString(text)
 }
 

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing/fstest"
 
-	"tabraft/raft/input"
+	"tabraft/raft/input/textfile"
 	"tabraft/raft/lab/tool/gofiles"
 )
 
@@ -41,7 +41,7 @@ func (ch *chooser) leftOut(chosen candidate, s *staged) map[string]string {
 				if compiled[name] || strings.HasSuffix(name, "_test.go") {
 					continue
 				}
-				if text, _ := input.Text(file.Data); packageClause.FindString(text) == clause {
+				if text, _ := textfile.Read(file.Data); packageClause.FindString(text) == clause {
 					found[name] = text
 				}
 			}

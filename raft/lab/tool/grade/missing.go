@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/input"
+	"tabraft/raft/input/textfile"
 	"tabraft/raft/lab/tool/gofiles"
 	"tabraft/raft/lab/tool/submission"
 )
@@ -106,7 +106,7 @@ func (ch *chooser) looseCode() (ignored, partial string) {
 	}
 	for _, t := range ch.trees {
 		for _, name := range slices.Sorted(maps.Keys(t.files)) {
-			text, _ := input.Text(t.files[name].Data)
+			text, _ := textfile.Read(t.files[name].Data)
 			belongs := func(c candidate) bool {
 				if c.tree != t || c.Kind != ch.service && slices.Contains(ch.service.Parts(), c.Kind) {
 					return false // such as an rsm without its service

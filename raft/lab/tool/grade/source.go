@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/input"
+	"tabraft/raft/input/textfile"
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/tool/submission"
 )
@@ -131,7 +131,7 @@ func (s *Selection) setCopyError(err error, c candidate) {
 		s.setFix("make that file smaller or remove it")
 	case errors.Is(err, errNotCopied):
 		s.setFix("fix its file names")
-	case errors.Is(err, input.ErrEncoding), errors.Is(err, input.ErrNotText):
+	case errors.Is(err, textfile.ErrEncoding), errors.Is(err, textfile.ErrNotText):
 		s.setFix("save that file as UTF-8 text")
 	default:
 		s.setFix("fix the submission")

@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"strings"
 
-	"tabraft/raft/input"
+	"tabraft/raft/input/textfile"
 	"tabraft/raft/lab/tool/gofiles"
 )
 
@@ -88,7 +88,7 @@ func ReadSources(files fs.FS, folder string) (all []Source, err error) {
 	}
 	names := slices.Sorted(maps.Keys(saved))
 	for _, name := range names {
-		if texts[name], err = input.Text(saved[name]); err != nil {
+		if texts[name], err = textfile.Read(saved[name]); err != nil {
 			return nil, fmt.Errorf("%s: %w", path.Join(folder, name), err)
 		}
 	}

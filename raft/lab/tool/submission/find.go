@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/input"
+	"tabraft/raft/input/textfile"
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/tool/gofiles"
 )
@@ -128,7 +128,7 @@ func RaftFiles(files fs.FS, folder string) []string {
 
 func raftFiles(saved map[string][]byte, folder string) (names []string) {
 	for _, name := range slices.Sorted(maps.Keys(saved)) {
-		text, err := input.Text(saved[name])
+		text, err := textfile.Read(saved[name])
 		if err != nil {
 			text = string(saved[name])
 		}

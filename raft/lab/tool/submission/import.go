@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/mod/modfile"
 
-	"tabraft/raft/input"
+	"tabraft/raft/input/textfile"
 	"tabraft/raft/lab/tool/gofiles"
 )
 
@@ -58,7 +58,7 @@ func IsGenerated(name string) bool {
 // packages, it is package main, or a file is redundant or has an encoding that Go cannot read.
 func NeedsImport(files fs.FS, folder string) bool {
 	found, err := read(files, folder)
-	return errors.Is(err, input.ErrEncoding) || errors.Is(err, input.ErrNotText) ||
+	return errors.Is(err, textfile.ErrEncoding) || errors.Is(err, textfile.ErrNotText) ||
 		slices.ContainsFunc(found, func(f *file) bool {
 			return f.importsCourse() || f.needsCopy ||
 				f.tree.Name.Name == "main"

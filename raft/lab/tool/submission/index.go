@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/input"
+	"tabraft/raft/input/textfile"
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/tool/gofiles"
 )
@@ -62,7 +62,7 @@ var entryPointName = regexp.MustCompile(`func\s+(` + strings.Join(entryPoints, "
 func (x *index) mayHavePackage(folder string) bool {
 	saved, _ := readGoFiles(x.files, folder)
 	for name, content := range saved {
-		if text, err := input.Text(content); !gofiles.IsTest(name) && (err != nil || entryPointName.MatchString(text)) {
+		if text, err := textfile.Read(content); !gofiles.IsTest(name) && (err != nil || entryPointName.MatchString(text)) {
 			return true
 		}
 	}

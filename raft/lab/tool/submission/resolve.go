@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/mod/modfile"
 
-	"tabraft/raft/input"
+	"tabraft/raft/input/textfile"
 )
 
 // resolve.go: finds the folder that an import path names. The forms of those paths are in doc.go.
@@ -42,7 +42,7 @@ func (x *index) resolver(root, folder string) *Resolver {
 // file with errors, which then counts as missing.
 func readGoMod(files fs.FS, folder string) *modfile.File {
 	saved, _ := fs.ReadFile(files, path.Join(folder, "go.mod"))
-	text, _ := input.Text(saved)
+	text, _ := textfile.Read(saved)
 	mod, err := modfile.Parse("go.mod", []byte(text), nil)
 	if err != nil {
 		mod, err = modfile.ParseLax("go.mod", []byte(text), nil) // ignores replacements and unknown lines

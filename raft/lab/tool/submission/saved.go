@@ -19,6 +19,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"tabraft/raft/input"
+	"tabraft/raft/input/textfile"
 )
 
 // The lab's page saves a Raft in txtar form (www/src/lab/workspace/work.ts):
@@ -58,7 +59,7 @@ func readText(text string) ([]txtar.File, error) {
 
 // IsSaved reports whether a file has the form that the lab's page saves, whatever its name is.
 func IsSaved(content []byte) bool {
-	text, _ := input.Text(content)
+	text, _ := textfile.Read(content)
 	if beginsGoFile("raft.go", text) {
 		return false
 	}

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"tabraft/raft/input"
+	"tabraft/raft/input/textfile"
 )
 
 // A Bundle holds the files that were read from an upload to the lab's page.
@@ -55,7 +55,7 @@ func ReadUpload(files []txtar.File) (*Bundle, error) {
 		}
 	}
 	for _, f := range own {
-		text, err := input.Text(f.Data)
+		text, err := textfile.Read(f.Data)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", f.Name, err)
 		}

@@ -17,7 +17,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"tabraft/raft/input"
+	"tabraft/raft/input/textfile"
 )
 
 // walk.go: the one reader of archives, which serves the grader, the other commands and the page.
@@ -176,7 +176,7 @@ func walkText(r io.Reader, depth int, visit func(Entry) error) error {
 	if err != nil {
 		return err
 	}
-	text, err := input.Text(content)
+	text, err := textfile.Read(content)
 	if err != nil {
 		return err
 	}

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"golang.org/x/text/encoding/charmap"
-
 	"tabraft/raft/lab/tool/toolchain"
 	"tabraft/raft/testkit/must"
 )
@@ -199,10 +197,8 @@ func savedByExcel(t *testing.T, table string) map[string]string {
 		}
 		cells = append(cells, values)
 	}
-	western, err := charmap.Windows1252.NewEncoder().String(text(';', ","))
-	must.Succeed(t, err)
 	return map[string]string{
-		"as exported": table, "CSV UTF-8": "\xef\xbb\xbf" + text(',', "."), "German CSV": western,
+		"as exported": table, "CSV UTF-8": "\xef\xbb\xbf" + text(',', "."), "German CSV": text(';', ","),
 		"Unicode text": encodeUTF16(text('\t', ".")), "workbook": string(workbook(t, cells, "Sheet1")),
 	}
 }
@@ -210,7 +206,7 @@ func savedByExcel(t *testing.T, table string) map[string]string {
 // cellsOf returns the cells of a file in a form that is the same for every way to save it.
 func cellsOf(t *testing.T, file []byte) string {
 	t.Helper()
-	grids, err := readGrids(file, nil)
+	grids, err := readGrids(file)
 	must.Succeed(t, err)
 	widest := slices.MaxFunc(grids, func(a, b *grid) int { return len(a.rows[0]) - len(b.rows[0]) })
 	var lines []string

@@ -2,21 +2,14 @@ package gradebook
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"strings"
-	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/charmap"
-	"golang.org/x/text/encoding/japanese"
-	"golang.org/x/text/encoding/korean"
-	"golang.org/x/text/encoding/simplifiedchinese"
-	"golang.org/x/text/encoding/traditionalchinese"
 	"golang.org/x/text/encoding/unicode"
 
-	"tabraft/raft/input"
+	"tabraft/raft/input/textfile"
 )
 
 // grid.go: reads a CSV file, and edits cells while preserving every other byte, including separators, quotes, line
@@ -38,14 +31,12 @@ type grid struct {
 	rows [][]string
 	// format describes the file to the teacher.
 	format string
-	// encodingAdvice ends an error message about titles or names. It is empty unless the encoding is a guess.
-	encodingAdvice string
 	// sheet is the name of the sheet. It is empty for CSV, which has a separator instead.
 	sheet     string
 	separator byte
-	// At most one of utf8 and utf16 is set. encode returns a text in that encoding, with the file's byte order mark.
-	utf8, utf16 bool
-	encode      func(text string) ([]byte, error)
+	// encode returns a text in the encoding of a CSV file, with its byte order mark.
+	encode  func(text string) ([]byte, error)
+	isUTF16 bool
 	// hasFormula reports whether a cell is computed.
 	hasFormula func(row, column int) bool
 	// isPercent reports whether a cell has a percent format or, in CSV, a value such as 82%.
@@ -73,8 +64,8 @@ func (e edit) text(separator byte) string {
 	return text
 }
 
-// readGrids returns the possible interpretations of a file. The students' names help to detect its encoding.
-func readGrids(file []byte, names []string) ([]*grid, error) {
+// readGrids returns the possible interpretations of a file.
+func readGrids(file []byte) ([]*grid, error) {
 	switch {
 	case len(file) > MaxTable:
 		return nil, fmt.Errorf("it is larger than %d MiB", MaxTable>>20)
@@ -83,7 +74,7 @@ func readGrids(file []byte, names []string) ([]*grid, error) {
 	case bytes.HasPrefix(file, []byte("\xd0\xcf\x11\xe0")):
 		return nil, errors.New("it is in Excel's old .xls format, or has a password: save it as .xlsx or CSV without one")
 	}
-	t, err := readText(file, names)
+	t, err := readText(file)
 	if err != nil {
 		return nil, err
 	}
@@ -105,64 +96,25 @@ func readGrids(file []byte, names []string) ([]*grid, error) {
 
 // A textFile is the content of a text file, with the encoding that is needed to write it back.
 type textFile struct {
-	bom  string
-	text string // in UTF-8 or in the code page, with the file's original line endings
-	// utf16 is set if the file is UTF-16. page is set if it uses a legacy code page, as Excel's plain "CSV" does.
-	utf16 encoding.Encoding
-	page  encoding.Encoding
+	text     string // with the file's original line endings
+	encoding encoding.Encoding
+	isUTF16  bool
 }
 
-// codePages are the common legacy encodings. A file does not declare its encoding, so readText picks the code page that
-// decodes the most student names and eastAsianTitles. A wrong guess never misplaces a grade: unmatched students are
-// reported. No character of these encodings contains the byte of a comma, a semicolon, a tab, a quote or a line end.
-var codePages = []encoding.Encoding{
-	charmap.Windows1252, charmap.Windows1250, charmap.Windows1251, charmap.Windows1254, charmap.Macintosh,
-	simplifiedchinese.GBK, traditionalchinese.Big5, japanese.ShiftJIS, korean.EUCKR,
-}
-
-// eastAsianTitles are the usual titles of a student's number and name. Submissions there are often named by number.
-const eastAsianTitles = "学号 學號 姓名 学籍番号 氏名 학번 이름 성명"
-
-func readText(file []byte, names []string) (*textFile, error) {
-	if _, err := input.Text(file); err != nil && !errors.Is(err, input.ErrEncoding) {
-		return nil, fmt.Errorf("%w; save it as .xlsx or CSV", err)
-	}
-	t := &textFile{}
-	for _, bom := range []string{"\xff\xfe", "\xfe\xff", "\xef\xbb\xbf"} {
-		for bytes.HasPrefix(file, []byte(bom)) {
-			t.bom, file = t.bom+bom, file[len(bom):]
-		}
+func readText(file []byte) (*textFile, error) {
+	text, err := textfile.Decode(file)
+	if err != nil {
+		return nil, fmt.Errorf("%w; save it as CSV UTF-8 or .xlsx", err)
 	}
 	switch {
-	case strings.HasPrefix(t.bom, "\xfe") || t.bom == "" && len(file) > 1 && file[0] == 0:
-		t.utf16 = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
-	case strings.HasPrefix(t.bom, "\xff") || t.bom == "" && len(file) > 1 && file[1] == 0:
-		t.utf16 = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
+	case bytes.HasPrefix(file, []byte("\xff\xfe")):
+		return &textFile{text, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), true}, nil
+	case bytes.HasPrefix(file, []byte("\xfe\xff")):
+		return &textFile{text, unicode.UTF16(unicode.BigEndian, unicode.UseBOM), true}, nil
+	case bytes.HasPrefix(file, []byte("\ufeff")):
+		return &textFile{text, unicode.UTF8BOM, false}, nil
 	}
-	t.text = string(file)
-	if t.utf16 != nil {
-		var err error
-		t.text, err = t.utf16.NewDecoder().String(t.text)
-		return t, err
-	}
-	if utf8.Valid(file) {
-		return t, nil
-	}
-	most := -1
-	for _, page := range codePages {
-		text, _ := page.NewDecoder().String(t.text[:min(len(t.text), 1<<20)]) // a code page decodes every byte
-		text = strings.Join(words(text), "")
-		found := 0
-		for _, word := range words(strings.Join(names, " ") + " " + eastAsianTitles) {
-			if strings.Contains(text, word) {
-				found++
-			}
-		}
-		if found > most {
-			t.page, most = page, found
-		}
-	}
-	return t, nil
+	return &textFile{text, unicode.UTF8, false}, nil
 }
 
 // A span is the position of a CSV cell in the text, including the cell's quotes: text[from:to].
@@ -180,13 +132,8 @@ func (t *textFile) grid(separator byte) (*grid, error) {
 	}
 	spans := split(text, separator)
 	g := &grid{
-		format: "CSV", separator: separator, utf8: t.utf16 == nil && t.page == nil, utf16: t.utf16 != nil,
-		encode:     t.encode,
+		format: "CSV", separator: separator, encode: t.encode, isUTF16: t.isUTF16,
 		hasFormula: func(_, _ int) bool { return false },
-	}
-	if t.page != nil {
-		g.format = fmt.Sprint("CSV in ", t.page)
-		g.encodingAdvice = fmt.Sprintf(". It was read as %v; if that garbles it, save it as .xlsx or as CSV UTF-8", t.page)
 	}
 	for _, row := range spans {
 		values := make([]string, len(row))
@@ -224,17 +171,13 @@ func (t *textFile) grid(separator byte) (*grid, error) {
 
 // encode is the inverse of readText.
 func (t *textFile) encode(text string) ([]byte, error) {
-	text, err := cmp.Or(t.utf16, encoding.Nop).NewEncoder().String(text)
-	return []byte(t.bom + text), err
+	return t.encoding.NewEncoder().Bytes([]byte(text))
 }
 
 func (t *textFile) value(cell span) string {
 	text := t.text[cell.from:cell.to]
 	if inner, ok := strings.CutPrefix(strings.TrimLeft(text, " "), `"`); ok {
 		text = strings.ReplaceAll(strings.TrimSuffix(strings.TrimRight(inner, " "), `"`), `""`, `"`)
-	}
-	if t.page != nil {
-		text, _ = t.page.NewDecoder().String(text)
 	}
 	return text
 }
@@ -260,8 +203,8 @@ func split(text string, separator byte) (rows [][]span) {
 			mayQuote = false
 		}
 	}
-	if end := len(strings.TrimRight(text, "\x1a")); from < end || row != nil {
-		rows = append(rows, append(row, span{from, max(from, end)}))
+	if from < len(text) || row != nil {
+		rows = append(rows, append(row, span{from, len(text)}))
 	}
 	return rows
 }

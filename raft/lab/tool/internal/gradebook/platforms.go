@@ -17,7 +17,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"tabraft/raft/input"
+	"tabraft/raft/input/textfile"
 	"tabraft/raft/lab/tool/submission"
 )
 
@@ -237,7 +237,7 @@ func receipts(dir string, entries []string) map[string]string {
 			continue
 		}
 		file, _ := ReadFile(filepath.Join(dir, entry), maxSmallFile) // on error, the login serves as the name
-		text, _ := input.Text(file)
+		text, _ := textfile.Read(file)
 		if m := receipt.FindStringSubmatch(text); m != nil {
 			names[m[2]] = m[1]
 		}

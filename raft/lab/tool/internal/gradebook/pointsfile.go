@@ -7,10 +7,11 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"tabraft/raft/input/textfile"
 )
 
-// pointsfile.go: splits the points file into names and values, whether it is text in any encoding, CSV, or an
-// .xlsx workbook.
+// pointsfile.go: splits the points file into names and values, whether it is text, CSV or an .xlsx workbook.
 
 // MaxSettings limits the size of a points file and of the teacher's choices, in bytes.
 const MaxSettings = 1 << 20
@@ -66,7 +67,7 @@ func textLines(file []byte) (lines []string, err error) {
 		}
 		return joinCells(sheets[0].rows), nil
 	}
-	t, err := readText(file, nil)
+	t, err := readText(file)
 	if err != nil {
 		return nil, err
 	}
@@ -78,11 +79,7 @@ func textLines(file []byte) (lines []string, err error) {
 			return joinCells(g.rows), nil
 		}
 	}
-	text := strings.TrimRight(t.text, "\x1a")
-	if t.page != nil {
-		text, _ = t.page.NewDecoder().String(text) // a code page decodes every byte
-	}
-	for line := range strings.SplitSeq(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text), "\n") {
+	for line := range strings.SplitSeq(textfile.WithNewlines(t.text), "\n") {
 		for _, separator := range []byte(cellSeparators) {
 			if rows := split(line, separator); len(rows) == 1 && len(rows[0]) > 2 {
 				if value := rows[0][1]; value.to > value.from && rows[0][0].to > 0 && isNote(line[value.to:]) {

@@ -4,12 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/japanese"
-	"golang.org/x/text/encoding/korean"
-	"golang.org/x/text/encoding/simplifiedchinese"
-	"golang.org/x/text/encoding/traditionalchinese"
-
 	"tabraft/raft/lab/tool/toolchain"
 	"tabraft/raft/testkit/must"
 )
@@ -96,34 +90,6 @@ func TestStudentNumberInsideAName(t *testing.T) {
 			t.Errorf("%s: %v", claim, err)
 		} else if string(got.Table) != notInResult.ReplaceAllString(c.table, "") || got.says() != c.says {
 			t.Errorf("%s:\n%s\nsays %q", claim, got.Table, got.says())
-		}
-	}
-}
-
-func TestEastAsianEncodingsAreReadAndKept(t *testing.T) {
-	for page, table := range map[encoding.Encoding]string{
-		simplifiedchinese.GBK:   "学号,姓名,成绩\r\n7654321,学生甲,<1>\r\n",
-		traditionalchinese.Big5: "學號,姓名,成績\r\n7654321,學生甲,<1>\r\n",
-		japanese.ShiftJIS:       "学籍番号,氏名,成績\r\n7654321,学生甲,<1>\r\n",
-		korean.EUCKR:            "학번,이름,Grade\r\n7654321,학생,<1>\r\n",
-	} {
-		list, err := page.NewEncoder().String(notInInput.ReplaceAllString(table, ""))
-		must.Succeed(t, err)
-		got, err := FillTable([]byte(list), TableOptions{Max: 50}, gradeFolders(t, "7654321_raft"))
-		must.Succeed(t, err)
-		if filled, _ := page.NewDecoder().Bytes(got.Table); string(filled) != notInResult.ReplaceAllString(table, "") {
-			t.Errorf("%v: %s", page, filled)
-		}
-	}
-}
-
-func TestUnrecognizedEncodingIsRefusedWithAdvice(t *testing.T) {
-	for _, table := range []string{"编号,结果\n7654321,\n", "编号,Grade\n1,\n"} {
-		list, err := simplifiedchinese.GBK.NewEncoder().String(table)
-		must.Succeed(t, err)
-		_, err = FillTable([]byte(list), TableOptions{Max: 50}, gradeFolders(t, "7654321_raft"))
-		if err == nil || !strings.Contains(err.Error(), "save it as .xlsx") {
-			t.Errorf("%q: %v", table, err)
 		}
 	}
 }

@@ -138,7 +138,7 @@ func FillTable(file []byte, o TableOptions, all []*Grade) (*Filled, error) {
 			advice = ": " + t.export.unmatched
 		}
 		return nil, fmt.Errorf("%w: none of its %d rows has the name or login of a submission, such as %q%s",
-			ErrTable, len(t.people), all[0].Name, advice+t.encodingAdvice)
+			ErrTable, len(t.people), all[0].Name, advice)
 	}
 	f.Written = len(edits)
 	f.hasZeros = slices.ContainsFunc(edits, func(e edit) bool { return e.points == 0 })

@@ -143,9 +143,6 @@ Max,Moe,
 	table: "Lab 3;Spring\n# the \"final\n\nLast name;Partner name;First name;Lab 3 (out of 10)\n" +
 		"Doe;Rita Roe;Jane;<2,5>\nRoe;Jane Doe;Rita;<10>\n",
 }, {
-	name: "Excel's Windows encoding", max: 50, marks: "Jürgen Šťastný, , 12",
-	table: "name,grade\r\nJ\xfcrgen \x8a\x9dastn\xfd,<12>\r\n",
-}, {
 	name: "teams in a list", max: 50, marks: "Team A, , 12", says: "missing Max",
 	table: "Name,Team,Grade\nJane,Team A,<12>\nRita,Team A,<12>\nMax,Team B,\n",
 }, {
@@ -396,8 +393,8 @@ func TestWorkbook(t *testing.T) {
 }
 
 func TestPlatformGetsNoCommentsAndUTF8(t *testing.T) {
-	const table = "# Exported: 2026-03-01\nIdentifier,Full name,Grade,Maximum Grade\nParticipant 1,J\xf6rg,,100.00\n"
-	for _, file := range []string{table, strings.ReplaceAll(table, "\xf6", "ö")} {
+	const table = "# Exported: 2026-03-01\nIdentifier,Full name,Grade,Maximum Grade\nParticipant 1,Jörg,,100.00\n"
+	for _, file := range []string{table, encodeUTF16(table)} {
 		got, err := FillTable([]byte(file), TableOptions{}, marks(t, "Jörg, 1, 25"))
 		must.Succeed(t, err)
 		if string(got.Table) != "Identifier,Full name,Grade,Maximum Grade\nParticipant 1,Jörg,50,100.00\n" {

@@ -59,7 +59,7 @@ func (u *upload) write(t *table, edits []edit) ([]byte, error) {
 		}
 	}
 	// A byte order mark stays only in a file that needs no conversion.
-	if separator == t.separator && (t.utf8 || t.utf16 && u.takesUTF16) {
+	if separator == t.separator && (!t.isUTF16 || u.takesUTF16) {
 		return t.encode(out.String())
 	}
 	return []byte(out.String()), nil

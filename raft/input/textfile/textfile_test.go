@@ -1,4 +1,4 @@
-package input
+package textfile
 
 import (
 	"encoding/binary"
@@ -19,22 +19,20 @@ func TestTextAsProgramsSaveIt(t *testing.T) {
 	}
 	windows := strings.ReplaceAll(text, "\n", "\r\n")
 	for name, file := range map[string]string{
-		"as it is":              text,
-		"a byte-order mark":     "\ufeff" + text,
-		"two of them":           "\ufeff\ufeff" + text,
-		"Windows' copy":         windows + "\x1a",
-		"Windows' line ends":    windows,
-		"old line ends":         strings.ReplaceAll(text, "\n", "\r"),
-		"PowerShell's >":        wide(binary.LittleEndian, "\ufeff"+windows),
-		"big-endian UTF-16":     wide(binary.BigEndian, "\ufeff"+text),
-		"UTF-16 without a mark": wide(binary.LittleEndian, text),
-		"and big-endian":        wide(binary.BigEndian, text),
+		"as it is":           text,
+		"a byte-order mark":  "\ufeff" + text,
+		"two of them":        "\ufeff\ufeff" + text,
+		"Windows' copy":      windows + "\x1a",
+		"Windows' line ends": windows,
+		"old line ends":      strings.ReplaceAll(text, "\n", "\r"),
+		"PowerShell's >":     wide(binary.LittleEndian, "\ufeff"+windows),
+		"big-endian UTF-16":  wide(binary.BigEndian, "\ufeff"+text),
 	} {
-		if got, err := Text([]byte(file)); err != nil || got != text {
+		if got, err := Read([]byte(file)); err != nil || got != text {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
 	}
-	if got, err := Text(nil); got != "" || err != nil {
+	if got, err := Read(nil); got != "" || err != nil {
 		t.Errorf("no text: %q, %v", got, err)
 	}
 }
@@ -46,9 +44,10 @@ func TestTextOfAnUnknownEncoding(t *testing.T) {
 	}{
 		"package raft\r\n\r\n// gr\xfc\xdf dich\r\n": {ErrEncoding, "line 3 is not UTF-8; save the file as UTF-8"},
 		"package raft\n\x00\x01":                     {ErrNotText, "line 2 has a zero byte"},
-		"\xff\xfep\x00a":                             {ErrNotText, "in the middle of a character"},
+		"\ufeffa\rgr\xfc\xdf":                        {ErrEncoding, "line 2 is not UTF-8"},
+		"p\x00a\x00":                                 {ErrNotText, "line 1 has a zero byte; save the file as UTF-8"}, // UTF-16 without a mark
 	} {
-		if got, err := Text([]byte(file)); got != "" || !errors.Is(err, want.err) || !strings.Contains(err.Error(), want.words) {
+		if got, err := Read([]byte(file)); got != "" || !errors.Is(err, want.err) || !strings.Contains(err.Error(), want.words) {
 			t.Errorf("%q: %q, %v", file, got, err)
 		}
 	}
@@ -58,8 +57,8 @@ func FuzzText(f *testing.F) {
 	f.Add([]byte("\xff\xfea\x00\r\x00\n\x00"))
 	f.Add([]byte("a\r\nb\xfc"))
 	f.Fuzz(func(t *testing.T, file []byte) {
-		text, err := Text(file)
-		if again, _ := Text([]byte(text)); err == nil && again != text {
+		text, err := Read(file)
+		if again, _ := Read([]byte(text)); err == nil && again != text {
 			t.Fatalf("%q becomes %q, then %q", file, text, again)
 		}
 	})
