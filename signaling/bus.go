@@ -17,6 +17,8 @@ type Bus interface {
 	Listen(name string, receive func(message []byte)) error
 	// Send sends a message to one machine, or to all others if to is empty.
 	Send(to string, message []byte) error
+	// IsConnected reports whether messages can be sent at present.
+	IsConnected() bool
 	// Close flushes pending messages and disconnects.
 	Close()
 }

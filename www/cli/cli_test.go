@@ -47,7 +47,7 @@ func TestCommandLine(t *testing.T) {
 		"serve -addr http://localhost:0/":                                             {0, "tabraft: open http://localhost:", "shutting down"},
 		"serve -addr 0 -log json":                                                     {0, "tabraft: open http://localhost:", `"msg":"shutting down"`},
 		"serve -addr 127.0.0.1:0 -ice turn:h:444 -turn-secret s":                      {0, "tabraft: open http://localhost:", "use 443, 80, 53"},
-		"serve -addr 127.0.0.1:0 -ice stun:h:1,stun:i:2 -ice turn:h:3 -turn-secret s": {0, "tabraft: open http://localhost:", "shutting down"},
+		"serve -addr 127.0.0.1:0 -ice stun:h:4,stun:i:2 -ice turn:h:3 -turn-secret s": {0, "tabraft: open http://localhost:", "shutting down"},
 	} {
 		got := clitest.RunOnce(Run, strings.Fields(line)...)
 		if got.Status != want.status || !clitest.Occurs(want.stdout, got.Stdout) || !clitest.Occurs(want.stderr, got.Stderr) {

@@ -17,6 +17,7 @@ type metrics struct {
 	signals  *signaling.Server
 	relay    *relay.Server
 	listener *listener
+	bus      signaling.Bus // nil without -bus
 }
 
 func (m metrics) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
@@ -47,6 +48,13 @@ func (m metrics) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	write("tabraft_relays", "Open TURN allocations.", "", m.relay.Allocations())
 	write("tabraft_sockets", "Open connections of all kinds.", "", sockets)
 	write("tabraft_sockets_closed_total", "Idle connections evicted at the limit.", "", m.listener.evicted.Load())
+	if m.bus != nil {
+		connected := 0
+		if m.bus.IsConnected() {
+			connected = 1
+		}
+		write("tabraft_bus_connected", "1 while this server is connected to NATS.", "", connected)
+	}
 	write("go_goroutines", "Goroutines of the server.", "", runtime.NumGoroutine())
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
 	_, _ = fmt.Fprint(w, out.String()) // an error means that the client has gone

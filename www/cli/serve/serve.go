@@ -147,6 +147,10 @@ func ListenAndServe(ctx context.Context, o Options, stdout, stderr io.Writer) er
 	config.STUNContacted = turn.WasContacted
 	sockets := newListener(tcp, maxSockets, logger, turn)
 	defer sockets.closeSockets()
+	if signaling.CheckICEPort("stun:"+tcp.Addr().String()) != nil {
+		logger.Warn("Firefox blocks this port, so it is not offered for STUN and TURN, and peers in different networks "+
+			"may not connect: choose another -addr", "port", config.STUNPort)
+	}
 	for _, address := range signaling.BlockedRelays(relays...) {
 		logger.Warn("Chrome, Edge and Safari do not use this TURN server, because of its port: use 443, 80, 53 or a "+
 			"port above 1023", "server", address)
@@ -165,7 +169,7 @@ func ListenAndServe(ctx context.Context, o Options, stdout, stderr io.Writer) er
 		return errors.Join(err, tcp.Close())
 	}
 	server := &http.Server{
-		Handler:           o.handler(tcp.Addr(), signals, turn, sockets),
+		Handler:           o.handler(tcp.Addr(), metrics{signals, turn, sockets, config.Bus}),
 		ReadHeaderTimeout: readHeaderTimeout,
 		ReadTimeout:       readTimeout,
 		WriteTimeout:      writeTimeout,
@@ -191,10 +195,9 @@ func ListenAndServe(ctx context.Context, o Options, stdout, stderr io.Writer) er
 }
 
 // handler returns the HTTP handler.
-func (o *Options) handler(address net.Addr, signals *signaling.Server, turn *relay.Server,
-	sockets *listener) http.Handler {
-	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", metrics{signals, turn, sockets})
+func (o *Options) handler(address net.Addr, parts metrics) http.Handler {
+	mux, signals := http.NewServeMux(), parts.signals
+	mux.Handle("GET /metrics", parts)
 	mux.Handle(signaling.Path, behindProxies(o.proxies, signals))
 	mux.Handle("/healthz", signals)
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { www.Site().ServeHTTP(w, r) })
