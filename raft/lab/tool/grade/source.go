@@ -9,6 +9,7 @@ import (
 
 	"tabraft/raft/input/textfile"
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/tool/internal/defect"
 	"tabraft/raft/lab/tool/submission"
 )
 
@@ -125,7 +126,7 @@ func stage(s *Submission, dir string, service course.Kind) (*staged, Selection) 
 func (s *Selection) setCopyError(err error, c candidate) {
 	s.Problem = err.Error()
 	switch syntax, embed := c.syntaxError(), (*embedError)(nil); {
-	case errors.Is(err, submission.ErrNoRaft) && syntax != nil:
+	case errors.Is(err, submission.ErrNoRaft) && syntax != nil && !defect.IsNewerSyntax(syntax.Error()):
 		s.Problem, s.proof = "the package does not compile: "+syntax.Error(), hasDefect
 	case errors.As(err, &embed):
 		s.setFix("make that file smaller or remove it")

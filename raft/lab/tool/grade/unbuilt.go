@@ -46,9 +46,12 @@ func (j *job) explainBuildError(ctx context.Context, err error) {
 	cause := m.adviseOn(built.Lines)
 	switch {
 	case cause != "":
-	case doubt != nil:
+	case doubt != nil && doubt.isInGoMod:
 		m.Remedy = doubt.remedy()
 		cause = "it does not compile, but go.mod names Go " + doubt.version + ", in which the code may be valid:"
+	case doubt != nil:
+		m.Remedy = doubt.remedy()
+		cause = "it does not compile, but it may have been written for a newer Go than this computer has:"
 	default:
 		cause = j.explainMisfit(ctx, built.Lines)
 	}
@@ -59,11 +62,16 @@ func (j *job) explainBuildError(ctx context.Context, err error) {
 type newerGo struct {
 	version     string
 	isInstalled bool
+	// isInGoMod is false if only the error suggests a newer Go. version is then the newest that can grade.
+	isInGoMod bool
 }
 
 func (g *newerGo) remedy() string {
 	if !g.isInstalled && gorelease.OnlyPorted.IsMetBy("go"+g.version) {
 		return "install Go " + g.version + ", and grade again"
+	}
+	if !g.isInGoMod {
+		return "run go test with the newest Go, and " + enterGrade
 	}
 	return testWithNewerGo
 }
@@ -80,7 +88,7 @@ func versionsIn(mod *modfile.File) (versions []string) {
 }
 
 // findDefect looks for a defect in the submission, and records it as the proof for 0 points. If the code may be valid
-// in the Go that the student's or the course's go.mod names, findDefect returns that version instead.
+// in a newer Go, by its error or by the student's or the course's go.mod, findDefect returns that version instead.
 func (j *job) findDefect(ctx context.Context) *newerGo {
 	var borrowed map[string][]string
 	named := versionsIn(j.source.Resolver().Mod)
@@ -96,8 +104,12 @@ func (j *job) findDefect(ctx context.Context) *newerGo {
 	}
 	for _, version := range named {
 		if defect.MayBeValidIn(version, m.Problem) {
-			return &newerGo{version, defect.Installation.Knows(version)}
+			return &newerGo{version, defect.Installation.Knows(version), true}
 		}
+	}
+	if defect.MayBeNewer {
+		newest := strings.TrimPrefix(gorelease.NewestPorted(), "go")
+		return &newerGo{newest, defect.Installation.Knows(newest), false}
 	}
 	switch {
 	case defect.Compiles:

@@ -40,7 +40,7 @@ type checker struct {
 	library  map[string]string // the lab's source files
 	fset     *token.FileSet
 	packages map[string]*types.Package // by folder or import path; nil while a package is being checked
-	defect   *Defect                   // the first one
+	defect   *Defect                   // see record
 }
 
 func newChecker(goroot string, p submission.Package, supplied map[string][]string) *checker {
@@ -176,7 +176,7 @@ func (c *checker) own(folder string) *types.Package {
 			}
 			for _, file := range students {
 				if file.FileStart <= e.Pos && e.Pos <= file.FileEnd && c.isCertain(e, file, folder, info) {
-					c.record(c.fset.Position(e.Pos), e.Msg)
+					c.record(c.fset.Position(e.Pos), e.Msg, c.mayBeNewer(e, file, info))
 				}
 			}
 		}
@@ -199,10 +199,11 @@ func (c *checker) testsDeclare(folder, name string) bool {
 	return false
 }
 
-func (c *checker) record(at token.Position, message string) {
-	if c.defect == nil {
+// record keeps the first error, or the first that a newer Go may not report, because that one can cause others.
+func (c *checker) record(at token.Position, message string, mayBeNewer bool) {
+	if c.defect == nil || mayBeNewer && !c.defect.MayBeNewer {
 		message, _, _ = strings.Cut(message, "\n")
-		c.defect = &Defect{Text: fmt.Sprintf("%v: %s", at, message), Message: message}
+		c.defect = &Defect{Text: fmt.Sprintf("%v: %s", at, message), Message: message, MayBeNewer: mayBeNewer}
 	}
 }
 
@@ -229,7 +230,7 @@ func (c *checker) parse(folder string) (files, students []*ast.File) {
 		}
 		students = append(students, file)
 		if syntax := (scanner.ErrorList)(nil); errors.As(err, &syntax) {
-			c.record(syntax[0].Pos, syntax[0].Msg)
+			c.record(syntax[0].Pos, syntax[0].Msg, IsNewerSyntax(syntax[0].Msg))
 		}
 	}
 	for _, text := range c.supplied[folder] {

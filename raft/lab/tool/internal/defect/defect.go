@@ -13,7 +13,8 @@
 //   - anything that depends on a package that is not here, or on the operating system;
 //   - a function of the course's interface with another signature, because courses differ.
 //
-// Code that was written for a newer Go is checked like any other, so ask Defect.MayBeValidIn before taking points.
+// Code that was written for a newer Go is checked like any other, so ask Defect.MayBeNewer and Defect.MayBeValidIn
+// before taking points.
 package defect
 
 import (
@@ -35,6 +36,8 @@ type Defect struct {
 	Compiles bool
 	// Text describes the defect in one line. For a compile error, Message is the part after the position.
 	Text, Message string
+	// MayBeNewer is set if the error may be about a feature or a library of a newer Go. It is then no proof.
+	MayBeNewer bool
 	// Installation is the one that Find was given.
 	Installation Installation
 }

@@ -37,3 +37,41 @@ func TestErrorIsNoProofIfTheCodeMayNeedANewerGo(t *testing.T) {
 		}
 	}
 }
+
+// No go.mod says for which Go these files were written. Some use names that no release has yet.
+func TestErrorTellsWhetherANewerGoMayAcceptTheCode(t *testing.T) {
+	tier.Lab(t)
+	goroot, err := exec.Command("go", "env", "GOROOT").Output()
+	must.Succeed(t, err)
+	for code, mayBeNewer := range map[string]bool{
+		"func f() { for range 3 {} }":                                    true,
+		"type log struct{}\nfunc (log) at[T any](x T) T { return x }":    true,
+		"type a struct{ n int }\ntype b struct{ a }\nvar _ = b{n: 1}":    true,
+		"func f() []int { return {1} }":                                  true,
+		"import \"strings\"\nvar _ = strings.CutMiddle":                  true,
+		"import \"sync\"\nfunc f(mu *sync.Mutex) { mu.WithLock(nil) }":   true,
+		"import \"future\"\nvar _ = future.New()":                        true,
+		"import \"math/rand/v30\"\nvar _ = rand.N(1)":                    true,
+		"import \"slices\"\nfunc f() { x := 1 }\nvar _ = slices.Shuffle": true,
+
+		"func f() {":          false,
+		"func f() { x := 1 }": false,
+		"var _ = missing":     false,
+		"type a struct{ n int }\nvar _ = a{m: 1}":                false,
+		"type a struct{}\nvar _ = a{}.Missing":                   false,
+		"import \"time\"\nvar _ = time.Milisecond":               false,
+		"import \"fmt\"\nvar _ = fmt.PrintLn":                    false,
+		"import \"fmt\"\nvar _ = fmt.show":                       false,
+		"import \"sync\"\nfunc f(mu *sync.Mutex) { mu.Unlok() }": false,
+		"import \"time\"\nfunc f(n int) { time.Sleep(n) }":       false,
+		"import \"time\"":                                        false,
+		"import _ \"fmtt\"":                                      false,
+		"import _ \"math/rnd\"":                                  false,
+	} {
+		files := fstest.MapFS{"raft/raft.go": {Data: []byte("package raft\n\n" + code + "\n")}}
+		in := Installation{Root: strings.TrimSpace(string(goroot)), Release: "go1.21.5"}
+		if found := Find(in, submission.At(files, "raft"), nil, false); found == nil || found.MayBeNewer != mayBeNewer {
+			t.Errorf("%q: %+v", code, found)
+		}
+	}
+}
