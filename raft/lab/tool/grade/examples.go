@@ -1,6 +1,7 @@
 package grade
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -52,11 +53,12 @@ const exampleParts = `
 // examples has the example files, by the name of the course or of the service's folder. They use the course's own
 // points where it publishes them.
 var examples = []struct {
-	name, of string
-	service  course.Kind
-	year     course.Year
-	raft     string
-	lines    string
+	name    string
+	of      string // if it is more than the title of the service's lab
+	service course.Kind
+	year    course.Year
+	raft    string
+	lines   string
 }{
 	{name: "6.5840", of: "the Raft lab of MIT 6.5840 (6.824)", lines: fmt.Sprintf(exampleParts, "TestBackup3B") +
 		"3A 25\n3B 25\n3C 25\n3D 25\n"},
@@ -97,17 +99,17 @@ TestPersistConcurrentUnreliable 9
 TestPersistPartition 9
 TestPersistPartitionUnreliable 9
 `},
-	{name: "kvsrv1", of: "the key/value server and its locks, since 2025", service: course.KVSrv1,
+	{name: "kvsrv1", service: course.KVSrv1,
 		year: course.Newest(true), raft: "theirs",
 		lines: fmt.Sprintf(exampleParts, "TestUnreliableNet") + "2A 50   # the server\n2B 50   # the locks\n"},
-	{name: "kvraft1", of: "the key/value lab since 2025", service: course.KVRaft1,
+	{name: "kvraft1", service: course.KVRaft1,
 		year: course.Newest(true), raft: "theirs", lines: fmt.Sprintf(exampleParts, "TestSpeed4B") + "4A 30\n4B 40\n4C 30\n"},
-	{name: "shardkv1", of: "the sharded lab since 2025", service: course.Shards,
+	{name: "shardkv1", service: course.Shards,
 		year: course.Newest(true), raft: "theirs",
 		lines: fmt.Sprintf(exampleParts, "TestDeleteBasic5A") + "5A 50\n5B 20\n5C 30\n"},
-	{name: "kvsrv", of: "the key/value server of 2024", service: course.KVSrv,
+	{name: "kvsrv", service: course.KVSrv,
 		year: course.Newest(false), raft: "theirs", lines: fmt.Sprintf(exampleParts, "TestUnreliable2") + "2A 100\n"},
-	{name: "kvraft", of: "the key/value lab up to 2024", service: course.KVRaft,
+	{name: "kvraft", service: course.KVRaft,
 		year: course.Newest(false), raft: "theirs", lines: fmt.Sprintf(exampleParts, "TestSpeed4A") + "4A 50\n4B 50\n"},
 	{name: "shardkv", of: "the sharded lab up to 2024, with the course's points", service: course.ShardKV,
 		year: 2023, raft: "theirs", lines: fmt.Sprintf(exampleParts, "TestConcurrent3") +
@@ -121,7 +123,7 @@ func Example(of string) (string, error) {
 	var names []string
 	for _, e := range examples {
 		if strings.EqualFold(plain.Replace(of), plain.Replace(e.name)) {
-			text := exampleSettings(e.of, e.service)
+			text := exampleSettings(cmp.Or(e.of, labOf(e.service).title), e.service)
 			if e.service != "" {
 				text += fmt.Sprintf(exampleService, e.service, int(e.year), e.raft)
 			}
