@@ -26,6 +26,11 @@ func gradeAgain(t *testing.T, dir string, flags ...string) string {
 	return out
 }
 
+// exportAgain replaces table.csv, as a new download does.
+func exportAgain(t *testing.T, dir, table string) {
+	must.Succeed(t, os.WriteFile(filepath.Join(dir, "table.csv"), []byte(table), 0o644))
+}
+
 // filesWith returns the files below a folder that contain a text.
 func filesWith(t *testing.T, dir, text string) (found []string) {
 	must.Succeed(t, filepath.WalkDir(dir, func(name string, _ fs.DirEntry, err error) error {
@@ -60,6 +65,7 @@ func TestNothingTypedIntoATableIsLost(t *testing.T) {
 		case 1:
 			must.Succeed(t, os.Remove(filepath.Join(dir, "marks", "tables.json"))) // as after an older version
 		}
+		exportAgain(t, dir, worksheet)
 		out := gradeAgain(t, dir, flags...)
 		for _, text := range typed {
 			if kept := filesWith(t, dir, text); len(kept) != 1 || strings.Count(out, kept[0]) != 1 {
@@ -81,6 +87,7 @@ func TestUneditedTablesAreReplacedSilently(t *testing.T) {
 			must.Succeed(t, os.Remove(filepath.Join(dir, "marks", "tables.json")))
 		}
 		must.Succeed(t, toolchain.WriteFiles(dir, map[string]string{"Late/notes.pdf": ""}))
+		exportAgain(t, dir, worksheet)
 		// Nothing says what an older version has written into the gradebook's copy.
 		out := gradeAgain(t, dir, flags...)
 		if strings.Contains(out, "-edited-") || strings.Contains(out, "marks-earlier") ||

@@ -144,10 +144,14 @@ func (c *gradedClass) writeTable(all []*grade.Scorecard) (*grade.Filled, error) 
 		}
 	}
 	c.printTable(name, filled)
+	if repeated := c.uploads.Repeated(filled); repeated > 0 {
+		fmt.Fprintf(c.out, "An earlier file had a grade for %d of these students too. If you have uploaded that one "+
+			"and corrected a grade since, export the table again before you upload.\n", repeated)
+	}
 	c.list("Already filled, and kept, although this run gives another grade "+
 		"(correct these cells yourself, or replace them all with -overwrite)", filled.Disagreements)
 	c.listRows(filled)
-	return filled, nil
+	return filled, c.uploads.Add(filled)
 }
 
 // printTable says what the file with the given name holds.

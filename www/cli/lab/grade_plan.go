@@ -30,6 +30,7 @@ type gradedClass struct {
 	tableFile []byte
 	// tableAssignment is what the copy of -table gets the grades of.
 	tableAssignment grade.Assignment
+	uploads         *grade.Uploads
 }
 
 // makePlan finds the submissions, validates the inputs, and prints what will be graded. It writes no files.
@@ -84,9 +85,9 @@ func (c *gradedClass) makePlan(ctx context.Context) error {
 		fmt.Fprintf(c.out, "To choose for the whole class, put one of these lines into %s:\n  %s\n",
 			grade.ChoicesFile, strings.Join(lines, "\n  "))
 	}
-	c.list("Not used, although most submissions have them", common)
-	c.list("Not used, because they belong to nobody", download.Skipped)
-	c.list(fmt.Sprintf("Not graded, because the results go into %s (rename that folder if it is a student's)",
+	c.listSome("Not used, although most submissions have them", common)
+	c.listSome("Not used, because they belong to nobody", download.Skipped)
+	c.listSome(fmt.Sprintf("Not graded, because the results go into %s (rename that folder if it is a student's)",
 		c.options.Folder), grade.ForeignFiles(c.dir, own...))
 	c.printPoints()
 	if c.table != "" && !c.exam {
@@ -126,7 +127,7 @@ func (c *gradedClass) printSelection(who grade.Identity, s grade.Selection) {
 		}
 	}
 	if unused := s.NotablyUnused(); len(unused) > 0 {
-		fmt.Fprintf(c.out, "      not used: %s\n", strings.Join(unused, ", "))
+		fmt.Fprintf(c.out, "      not used: %s\n", someOf(unused, ", ", len(s.Unused) > grade.MaxUnused))
 	}
 	if len(s.Borrowed) > 0 {
 		fmt.Fprintf(c.out, "      taken from the course: %s\n", strings.Join(s.Borrowed, ", "))
@@ -146,6 +147,7 @@ func (c *gradedClass) printPoints() {
 	if p.Reliable == 0 {
 		rule = "points are proportional to the passed runs"
 	}
+	fmt.Fprintf(c.out, "Lab: %s.\n", p.Lab())
 	fmt.Fprintf(c.out, "Tests: %d, for %v points; %s.\n", len(p.ByTest), p.Total(), rule)
 	c.printRuns()
 	if p.Delays {
@@ -207,6 +209,10 @@ func (c *gradedClass) planTable(planned []*grade.Scorecard) error {
 	if err != nil {
 		return err
 	}
+	c.uploads = grade.ReadUploads(c.dir, c.submissions)
+	if err := c.uploads.Check(c.table, filled); err != nil {
+		return err
+	}
 	c.tableAssignment = grade.AssignmentOf(c.options.Points, c.submissions, filled.Column)
 	scale := fmt.Sprintf("%v for the full %v points, as %s says",
 		filled.Max, c.options.Points.Total(), filled.MaxSource)
@@ -217,7 +223,7 @@ func (c *gradedClass) planTable(planned []*grade.Scorecard) error {
 		fmt.Fprintf(c.out, "  %s\n", filled.Contradiction)
 	}
 	c.printExample(filled.Example)
-	c.list("Already filled, and kept (-overwrite replaces them)", filled.Kept)
+	c.listSome("Already filled, and kept (-overwrite replaces them)", filled.Kept)
 	c.listRows(filled)
 	return nil
 }
@@ -258,15 +264,40 @@ func (c *gradedClass) listRows(filled *grade.Filled) {
 	c.list("Already filled, and replaced", filled.Replaced)
 	c.list("Left unchanged, because the match with a submission is ambiguous "+
 		"(fill these cells yourself, or correct the names in the table)", filled.Doubts)
-	c.list("Left unchanged, because no submission matches them", filled.Missing)
+	c.listSome("Left unchanged, because no submission matches them", filled.Missing)
 	c.list("Submitted, but not found in the table "+
 		"(fill these cells yourself, or rename the submission to a name or login in the table)", filled.Unknown)
 }
 
+// maxInLine is the number of names in one line of the output.
+const maxInLine = 10
+
+// list prints all items, because the teacher has to act on each.
 func (c *gradedClass) list(title string, items []string) {
-	if len(items) > 0 {
-		fmt.Fprintf(c.out, "%s: %s.\n", title, strings.Join(items, "; "))
+	if len(items) > maxInLine {
+		fmt.Fprintf(c.out, "%s:\n  %s\n", title, strings.Join(items, "\n  "))
+	} else {
+		c.listSome(title, items)
 	}
+}
+
+// listSome prints the first items, and counts the others.
+func (c *gradedClass) listSome(title string, items []string) {
+	if len(items) > 0 {
+		fmt.Fprintf(c.out, "%s: %s.\n", title, someOf(items, "; ", false))
+	}
+}
+
+// someOf joins the first items, and counts the others. isCut is set if the list is incomplete itself.
+func someOf(items []string, separator string, isCut bool) string {
+	if len(items) <= maxInLine {
+		return strings.Join(items, separator)
+	}
+	more := fmt.Sprint(len(items) - maxInLine)
+	if isCut {
+		more = "at least " + more
+	}
+	return fmt.Sprintf("%s%sand %s more", strings.Join(items[:maxInLine], separator), separator, more)
 }
 
 func countWithNoun(n int, thing string) string {

@@ -47,14 +47,14 @@ func (ch *chooser) unused(chosen candidate, s *staged, all []candidate) (names [
 			names = append(names, name)
 		}
 	}
-	if names = append(first, names...); len(names) > maxUnused {
-		names = append(names[:maxUnused], fmt.Sprintf("%d more", len(names)-maxUnused))
+	if names = append(first, names...); len(names) > MaxUnused {
+		names = append(names[:MaxUnused], fmt.Sprintf("%d more", len(names)-MaxUnused))
 	}
 	return names
 }
 
-// maxUnused bounds Selection.Unused.
-const maxUnused = 200
+// MaxUnused bounds Selection.Unused.
+const MaxUnused = 200
 
 // collapse returns the names that are not in used. A folder without any used file is listed once, instead of its files.
 func collapse(names []string, used map[string]bool) []string {
@@ -72,7 +72,7 @@ func collapse(names []string, used map[string]bool) []string {
 		for dir := path.Dir(name); dir != "." && !open[dir] && used != nil; dir = path.Dir(dir) {
 			name = dir
 		}
-		if len(top) < 10*maxUnused {
+		if len(top) < 10*MaxUnused {
 			top[name] = true
 		}
 	}

@@ -57,6 +57,8 @@ type Filled struct {
 	Example ExampleCell
 	// Rows is the number of students in the table, and Written the number of cells that were changed.
 	Rows, Written int
+	// Students lists the students of those cells.
+	Students []string
 	// Missing lists the students without a submission, and Unknown the submissions without a row.
 	Missing, Unknown []string
 	// Doubts lists the students who got no grade because the match with a submission is ambiguous.
@@ -141,6 +143,9 @@ func FillTable(file []byte, o TableOptions, all []*Grade) (*Filled, error) {
 			ErrTable, len(t.people), all[0].Name, advice)
 	}
 	f.Written = len(edits)
+	for _, e := range edits {
+		f.Students = append(f.Students, t.describeRow(e.row))
+	}
 	f.hasZeros = slices.ContainsFunc(edits, func(e edit) bool { return e.points == 0 })
 	return f, f.write(t, edits)
 }
