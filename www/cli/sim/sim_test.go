@@ -8,7 +8,9 @@ import (
 	"testing/synctest"
 
 	"tabraft/raft/sim"
+	"tabraft/raft/testkit/doctest"
 	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 	"tabraft/www/cli/internal/clitest"
 	"tabraft/www/cli/internal/command"
 )
@@ -60,5 +62,15 @@ func TestOutputFolderMayHaveATrailingSlash(t *testing.T) {
 	_, out, errs := simCommand(t, "-seeds", "20", "-bug", sim.Bugs()[0], "-o", "traces/")
 	if found, _ := filepath.Glob("traces/sim-*.trace"); len(found) == 0 {
 		t.Errorf("there is no trace:\n%s%s", out, errs)
+	}
+}
+
+func TestSimulatorOfTheREADME(t *testing.T) {
+	tier.Long(t)
+	line, shown, _ := strings.Cut(doctest.Lines(t)[0], "#")
+	args := strings.Fields(strings.TrimPrefix(line, "go run ./signaling/cmd/tabraft sim"))
+	t.Chdir(t.TempDir())
+	if _, out, errs := simCommand(t, args...); !strings.Contains(out, strings.Trim(shown, ` "`)) {
+		t.Errorf("%s%s", out, errs)
 	}
 }
