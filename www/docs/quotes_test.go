@@ -66,7 +66,7 @@ func TestREADMEQuotesTheManualsFigures(t *testing.T) {
 		{"# MiB in total", limits, "| Whole store*| # MiB |"},
 		{"# servers", limits, "| Servers per cluster | # |"},
 		{"of which # vote", limits, "| Voters | # |"},
-		{"Edge #, Firefox #, Safari #", "operate/troubleshooting.md", "Edge #, Firefox #, Safari #"},
+		{"Edge #, Firefox #, Safari #", "reference/platforms.md", "Edge #, Firefox #, Safari #"},
 		{"| Commit latency*| # ms | # ms", benchmarks, "| Commit latency on the leader*| # /*ms |*| # /*ms |"},
 		{"closing the leader | # ms; # to # ms", benchmarks,
 			"| Tab closed |*|*|\n| The same in new tabs | # ms | # to # ms |"},

@@ -73,10 +73,11 @@ func describe(t *testing.T, listed map[string]string, command ...string) (page s
 		}
 		return page
 	}
-	about, _, _ := strings.Cut(help, "\n\nUsage:")
+	about, rest, _ := strings.Cut(help, "\n\nUsage: ")
+	synopsis, _, _ := strings.Cut(rest, "\n")
 	about = regexp.MustCompile(`(?m)^ +`).ReplaceAllString(about, "")
-	page = fmt.Sprintf("\n## tabraft %s\n\n%s\n\n| Flag | Meaning |\n|---|---|\n", strings.Join(command, " "),
-		escape.Replace(about))
+	page = fmt.Sprintf("\n## tabraft %s\n\n`%s`\n\n%s\n\n| Flag | Meaning |\n|---|---|\n", strings.Join(command, " "),
+		synopsis, escape.Replace(about))
 	var shared []string
 	for _, m := range flags {
 		row := fmt.Sprintf("| `%s` | %s |\n", m[1], escape.Replace(strings.Join(strings.Fields(m[2]), " ")))

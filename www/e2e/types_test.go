@@ -87,7 +87,7 @@ func compileManual(t *testing.T, typescript string) {
 			name = "Room.tsx"
 		case strings.HasPrefix(b.Code, "// lists.js"):
 			name = "lists.tsx"
-		case b.Language == "jsx" || path.Base(b.File) == "routers.md":
+		case b.Language == "jsx" || path.Base(b.File) == "routers.md" || path.Base(b.File) == "frameworks.md":
 			name += "x"
 		}
 		p.write(name, annotations.Replace(b.Code))
