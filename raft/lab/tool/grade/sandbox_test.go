@@ -5,10 +5,13 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"tabraft/raft/lab/tool/builder"
+	"tabraft/raft/lab/tool/grade/sandbox"
 	"tabraft/raft/lab/tool/mutants"
 	"tabraft/raft/lab/tool/toolchain"
 	"tabraft/raft/testkit/must"
@@ -102,5 +105,56 @@ func TestEndlessLoopDoesNotBlockOtherSubmissions(t *testing.T) {
 	})
 	if all[0] != nil || all[1] == nil || all[1].Points != 1 {
 		t.Errorf("%+v, %+v", all[0], all[1])
+	}
+}
+
+// loopsFile has an endless loop, which does what the file how names.
+const loopsFile = `package textbook
+
+import ("fmt"; "os"; "runtime"; "slices"; "time")
+
+var garbage any
+
+func loop() {
+	time.Sleep(10 * time.Millisecond)
+	how, _ := os.ReadFile("how")
+	file, _ := os.Create("log")
+	ping := make(chan int)
+	go func() { for range ping {} }()
+	for i := 0; ; i++ {
+		switch string(how) {
+		case "slice": garbage = make([]int, 100)
+		case "map": garbage = map[int]string{i: "entry"}
+		case "sort": garbage = slices.Sorted(slices.Values([]int{3, i, 1}))
+		case "file": file.WriteString(fmt.Sprint("turn ", i, "\n"))
+		case "collect": runtime.GC()
+		case "channel": ping <- i
+		}
+	}
+}
+`
+
+// The garbage collector and the scheduler run during such loops, which must not count as progress.
+func TestEndlessLoopFailsWhateverItDoes(t *testing.T) {
+	tier.Lab(t)
+	dir := t.TempDir()
+	raft := textbookFiles(t).and("loop.go", loopsFile).with(t, "go rf.ticker()", "go rf.ticker(); go loop()")
+	must.Succeed(t, toolchain.WriteFiles(dir, raft))
+	p, err := builder.ReadOnce(dir).Open(t.Context())
+	must.Succeed(t, err)
+	defer p.Close()
+	p.Target = toolchain.SandboxTarget
+	program := filepath.Join(t.TempDir(), "raft.wasm")
+	must.Succeed(t, p.Build(t.Context(), program))
+	points := &Points{Runs: 1}
+	g := &grading{Options: Options{Host: os.Args[:1], Limit: 30 * time.Second, Points: points}}
+	for _, how := range []string{"nothing", "slice", "map", "sort", "file", "collect", "channel"} {
+		must.Succeed(t, toolchain.WriteFiles(program+sandbox.DataSuffix, map[string]string{"how": how}))
+		w, test := &worker{grading: g, program: program, timeouts: &timeouts{}}, &Test{ID: "InitialElection2A"}
+		err := w.runTest(t.Context(), test, points.needsRun)
+		w.stopHost()
+		if err != nil || test.Failure == nil || !strings.Contains(test.Failure.Failure.Message, "an endless loop") {
+			t.Errorf("%s: %+v, %v", how, test, err)
+		}
 	}
 }

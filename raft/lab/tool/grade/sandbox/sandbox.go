@@ -36,8 +36,8 @@ const (
 	clockStep = int64(time.Millisecond) / 1024
 	// epoch is the start of virtual time, 1 January 2000, in Unix seconds.
 	epoch = 946684800
-	// heartbeatInterval is the least real time between two heartbeats, which are sent when the program reads the clock.
-	// Go's scheduler does that as it switches goroutines, so only an endless loop sends none.
+	// heartbeatInterval is the least real time between two heartbeats. They are sent when virtual time advances, which
+	// the program reports by sched_yield (the toolchain's patches/sandbox), so an endless loop sends none.
 	heartbeatInterval = 100 * time.Millisecond
 )
 
@@ -171,13 +171,16 @@ func (s *sandbox) run(ctx context.Context, o runner.Request) (builder.Result, js
 			time.Sleep(min(time.Duration(ns), time.Second)) // Go sleeps again if it wakes too early
 		}
 	}
-	now := func() int64 {
+	noteProgress := func() {
 		if time.Since(lastBeat) > heartbeatInterval {
 			lastBeat = time.Now()
 			s.heartbeat()
 		}
+	}
+	now := func() int64 {
 		clock += clockStep
 		if o.Real {
+			noteProgress() // there is no virtual time, and the test's own timeouts end it while the clock is read
 			clock = int64(time.Since(began)) + 1
 		}
 		return clock
@@ -188,7 +191,7 @@ func (s *sandbox) run(ctx context.Context, o runner.Request) (builder.Result, js
 	config := wazero.NewModuleConfig().WithName("").WithArgs("raft").
 		WithFSConfig(wazero.NewFSConfig().(sysfs.FSConfig).WithSysFSMount(disk, "/")).
 		WithStdin(strings.NewReader(token+"\n"+string(request)+"\n")).WithStdout(&stdout).WithStderr(&stderr).
-		WithRandSource(&random).WithNanosleep(sleep).WithNanotime(now, 1).
+		WithRandSource(&random).WithNanosleep(sleep).WithNanotime(now, 1).WithOsyield(noteProgress).
 		WithWalltime(func() (int64, int32) { ns := now(); return epoch + ns/1e9, int32(ns % 1e9) }, 1)
 	for _, variable := range environment {
 		config = config.WithEnv(variable[0], variable[1])
