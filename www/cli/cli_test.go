@@ -20,7 +20,7 @@ func TestCommandLine(t *testing.T) {
 		"serve -h":                     {0, "turn:host:port", ""},
 		"help peer":                    {0, "tabraft peer [FLAGS]\n", ""},
 		"lab new -h":                   {0, "tabraft lab new [FLAGS] FOLDER\n", ""},
-		"lab run -h":                   {0, "tabraft lab run [FLAGS] FOLDER\n", ""},
+		"lab run -h":                   {0, "tabraft lab run [FLAGS] [FOLDER]\n", ""},
 		"lab serve -h":                 {0, "tabraft lab serve [FLAGS] FOLDER\n", ""},
 		"lab grade -h":                 {0, "tabraft lab grade [FLAGS] FOLDER\n", ""},
 		"help sing":                    {2, "", `no command "sing"`},

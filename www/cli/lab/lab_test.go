@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/tool/builder"
+	"tabraft/raft/lab/tool/checkout/sample"
 	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
@@ -151,12 +152,29 @@ func TestLabFromCheckout(t *testing.T) {
 
 func TestLabUsage(t *testing.T) {
 	for line, want := range map[string]string{
-		"": "lab new", "dance": "no command", "run": "takes one folder", "run a b": "takes one folder",
+		"": "lab new", "dance": "no command", "serve": "takes one folder", "run a b": "takes one folder",
 		"run -year 1999 x": "want 2016 or later", "run -speed 3 x": "not defined", "run nowhere": clitest.NoSuchFile,
 		"serve ../../../raft/lab/service/kvsrv1": "is a service",
 	} {
 		if status, _, errs := lab(t, strings.Fields(line)...); status == command.ExitOK || !strings.Contains(errs, want) && !strings.Contains(errs, "Usage") {
 			t.Errorf("tabraft lab %s: status %d, %s", line, status, errs)
+		}
+	}
+}
+
+func TestRunWithoutAFolderTestsTheCurrentOne(t *testing.T) {
+	tier.Lab(t)
+	created := filepath.Join(t.TempDir(), "mine")
+	lab(t, "new", created)
+	checkout := sample.Checkout(t, "../../..", "").Write(t)
+	for dir, want := range map[string]string{
+		created:                                "Again:    tabraft lab run -run InitialElection2A -seed 1 .\n",
+		filepath.Join(checkout, "src", "raft"): "1 run passed (seed 1). These were the checkout's own tests",
+		t.TempDir():                            "no package with a function Make",
+	} {
+		t.Chdir(dir)
+		if _, out, errs := lab(t, "run", "-run", "Initial", "-seed", "1"); !strings.Contains(out+errs, want) {
+			t.Errorf("want %q in:\n%s%s", want, out, errs)
 		}
 	}
 }

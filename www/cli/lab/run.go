@@ -28,8 +28,8 @@ import (
 const labRunAbout = `Test a Raft or a key/value service in virtual time. In a course's checkout of any year, such as
 ~/6.5840/src/kvraft1, this runs the checkout's own tests. The lab explains their failures, and reports its other
 findings separately. A folder made by tabraft lab new, a saved myraft.txtar or a quoted link gets the lab's own
-tests. FOLDER can also be a .zip or .tar.gz. One command tests one part: myraft.txtar is the Raft, and
-myraft.txtar/kvraft the service on it. Ctrl-C stops and shows the results so far.`
+tests. FOLDER defaults to the current one, and can also be a .zip or .tar.gz. One command tests one part:
+myraft.txtar is the Raft, and myraft.txtar/kvraft the service on it. Ctrl-C stops and shows the results so far.`
 
 // labRunOptions are the flags of `tabraft lab run`.
 type labRunOptions struct {
@@ -42,6 +42,7 @@ type labRunOptions struct {
 	programs builder.Programs
 	opened   *builder.Package  // stays open for the replay
 	sources  map[string]string // the student's files, once blameField has read them
+	prints   passingPrints
 
 	// The searches that follow a failure's report, because they take much longer. Each is nil if it does not apply.
 	// scanDelays looks for a line whose delay fails the test. findFault says whether a service or its Raft is at fault,
@@ -73,8 +74,8 @@ func labRun(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	flags.BoolVar(&o.onTextbook, "textbook", false, "run a service on the textbook Raft instead of yours")
 	flags.BoolVar(&o.asJSON, "json", false, "print one JSON value with all results, for graders")
 	flags.BoolVar(&o.verbose, "v", false,
-		"add the diagram, stacks and other findings to the report, and write the run's output to a file")
-	dir := ""
+		"add the diagram, stacks and other findings to the report, and write what your code prints to files")
+	dir := "."
 	if status, ok := command.ParseFlags(flags, args, &dir, stdout, stderr); !ok {
 		return status
 	}
@@ -160,11 +161,12 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 	default:
 		fmt.Fprint(stdout, report.Table())
 	}
+	notes := stdout
 	if o.asJSON {
-		printUntestedParts(stderr, o.files, dir)
-	} else {
-		printUntestedParts(stdout, o.files, dir)
+		notes = stderr
 	}
+	o.prints.print(notes)
+	printUntestedParts(notes, o.files, dir)
 	if report.Shown() != nil && !o.asJSON {
 		o.explain(ctx, report, dir, stdout, stderr)
 		o.printRaceBehindFailure(ctx, report, stdout)
@@ -286,7 +288,7 @@ func (o *labRunOptions) build(ctx context.Context, p *builder.Package, program s
 
 // prepare gives a program the settings of the flags. If -race needs the lab's detector, it builds that variant too.
 func (o *labRunOptions) prepare(ctx context.Context, program *builder.Program, stderr io.Writer) {
-	program.Real, program.KeepOutput = o.Real, o.verbose && !o.asJSON
+	program.Real, program.KeepOutput = o.Real, o.verbose
 	if !o.race || o.gosDetector {
 		return
 	}
@@ -301,13 +303,14 @@ func (o *labRunOptions) prepare(ctx context.Context, program *builder.Program, s
 func (o *labRunOptions) test(ctx context.Context, stdout, stderr io.Writer) (*builder.Report, error) {
 	results := &reporter{warnings: map[string]bool{}}
 	progress := newProgress(stderr)
-	o.Done = func(r engine.Result, done, of int) {
+	o.Done = func(r builder.Result, done, of int) {
+		o.prints.add(r)
 		if o.Count == 1 && !o.asJSON {
 			progress.end(r.Test)
 			if !o.verbose {
 				r.Lines = clipLines(r.Lines)
 			}
-			fmt.Fprint(stdout, r.Head(), results.text(r))
+			fmt.Fprint(stdout, r.Head(), results.text(r.Result))
 		}
 		progress.show(done, of)
 	}

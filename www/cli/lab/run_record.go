@@ -3,10 +3,8 @@ package lab
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 
 	"tabraft/raft/input"
@@ -69,19 +67,6 @@ func (o *labRunOptions) explain(ctx context.Context, report *builder.Report, dir
 		fmt.Fprint(stdout, " For a debugger: ", shell.Line("tabraft", "lab", "serve", dir))
 	}
 	fmt.Fprintln(stdout)
-}
-
-// saveOutput writes all that a run has printed to a new file in the temporary folder, and returns a line about that.
-func saveOutput(r builder.Result) string {
-	file, err := os.CreateTemp("", fmt.Sprintf("tabraft-%s-%d-*.log", r.Test, r.Seed))
-	if err == nil {
-		_, err = file.WriteString(r.WholeOutput)
-		err = errors.Join(err, file.Close())
-	}
-	if err != nil {
-		return fmt.Sprintf("could not be saved: %v", err)
-	}
-	return fmt.Sprintf("what this run printed, up to %d MiB, is in %s", builder.MaxWholeOutput>>20, file.Name())
 }
 
 // knownSoFar returns a clause with a failure's diagnosis, or "" if it has none.

@@ -18,29 +18,33 @@ import (
 func NewFlags(name, about string) *flag.FlagSet {
 	flags := flag.NewFlagSet(name, flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
-	flags.Usage = func() {
-		example := ""
-		operands := "[FLAGS]"
-		if strings.HasPrefix(name, "lab ") {
-			operands += " FOLDER"
-		}
-		fmt.Fprintf(flags.Output(), "%s\n\nUsage: tabraft %s %s\n\n", about, name, operands)
-		flags.PrintDefaults()
-		flags.VisitAll(func(f *flag.Flag) {
-			if example == "" {
-				example = f.Name
-			}
-		})
-		if example != "" {
-			fmt.Fprintf(flags.Output(), "\nEach flag can also be set in the environment, such as %s for -%s.\n",
-				envName(example), example)
-		}
-	}
+	flags.Usage = func() { fmt.Fprintf(flags.Output(), "%s\n\n", about) }
 	return flags
 }
 
-// ParseFlags parses a command line. If folder is not nil, the command line must also name one folder, before or after
-// the flags. If ok is false, help or a usage error has been printed, and the command should exit with the given status.
+// printHelp prints what a command does, and its flags. folder is as for ParseFlags.
+func printHelp(w io.Writer, flags *flag.FlagSet, folder *string) {
+	flags.SetOutput(w)
+	flags.Usage()
+	operands := "[FLAGS]"
+	if folder != nil && *folder == "" {
+		operands += " FOLDER"
+	} else if folder != nil {
+		operands += " [FOLDER]"
+	}
+	fmt.Fprintf(w, "Usage: tabraft %s %s\n\n", flags.Name(), operands)
+	flags.PrintDefaults()
+	example := ""
+	flags.VisitAll(func(f *flag.Flag) { example = cmp.Or(example, f.Name) })
+	if example != "" {
+		fmt.Fprintf(w, "\nEach flag can also be set in the environment, such as %s for -%s.\n",
+			envName(example), example)
+	}
+}
+
+// ParseFlags parses a command line. If folder is not nil, it gets the one folder that the command line names, before or
+// after the flags. That is optional if *folder has a default. If ok is false, help or a usage error has been printed,
+// and the command should exit with the given status.
 func ParseFlags(flags *flag.FlagSet, args []string, folder *string, stdout, stderr io.Writer) (status int, ok bool) {
 	var others []string
 	err := parse(flags, args)
@@ -50,13 +54,12 @@ func ParseFlags(flags *flag.FlagSet, args []string, folder *string, stdout, stde
 	}
 	switch {
 	case errors.Is(err, flag.ErrHelp):
-		flags.SetOutput(stdout)
-		flags.Usage()
+		printHelp(stdout, flags, folder)
 		return ExitOK, false
 	case err != nil:
 	case folder == nil && len(others) > 0:
 		err = fmt.Errorf("unexpected argument %q", others[0])
-	case folder != nil && len(others) != 1:
+	case len(others) > 1, len(others) == 0 && folder != nil && *folder == "":
 		err = fmt.Errorf("it takes one folder, %d were named", len(others))
 	default:
 		err = fromEnvironment(flags)
@@ -66,7 +69,7 @@ func ParseFlags(flags *flag.FlagSet, args []string, folder *string, stdout, stde
 		return ExitUsage, false
 	}
 	flags.VisitAll(expandTilde)
-	if folder != nil {
+	if len(others) == 1 {
 		*folder = others[0]
 	}
 	return ExitOK, true
