@@ -107,6 +107,9 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 		}
 	}
 	o.files = builder.ReadOnce(dir)
+	if err := refuseSubmission(o.files); err != nil {
+		return false, err
+	}
 	pattern, isSeedGiven := o.Run, o.Seed != 0
 	if !isSeedGiven {
 		o.Seed = engine.RandomSeed()
