@@ -12,7 +12,7 @@ import (
 	"tabraft/raft/lab/tool/grade"
 )
 
-// lab_grade_finish.go: the files and the summary that `tabraft lab grade` writes at the end.
+// grade_finish.go: the files and the summary that `tabraft lab grade` writes at the end.
 
 // removeUploads deletes the upload files of an earlier run, so that an interrupted run leaves no stale grades that
 // could be uploaded by mistake.

@@ -10,7 +10,7 @@ import (
 	"tabraft/raft/lab/tool/grade"
 )
 
-// lab_grade_gradescope.go: writes an autograder, and says which of Gradescope's settings it needs.
+// grade_gradescope.go: writes an autograder, and says which of Gradescope's settings it needs.
 
 // gradingTime returns the part of -time after which grading stops, so that the platform still gets the results.
 func gradingTime(limit time.Duration) time.Duration { return limit * 9 / 10 }

@@ -17,7 +17,7 @@ import (
 	"tabraft/raft/lab/tool/grade"
 )
 
-// lab_grade_plan.go: the checks and the plan that `tabraft lab grade` prints before grading.
+// grade_plan.go: the checks and the plan that `tabraft lab grade` prints before grading.
 
 // A gradedClass holds the state of one run of `tabraft lab grade` on a folder of submissions.
 type gradedClass struct {

@@ -14,7 +14,7 @@ import (
 	"tabraft/raft/lab/tool/submission"
 )
 
-// lab_run_parts.go: `tabraft lab run` tests one part of a student's work, although a file or a link can have several.
+// run_parts.go: `tabraft lab run` tests one part of a student's work, although a file or a link can have several.
 
 // printUntestedParts prints a command for each part of the work at a path that lab run does not test.
 func printUntestedParts(w io.Writer, files builder.Reading, at string) {

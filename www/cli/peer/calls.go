@@ -28,7 +28,7 @@ import (
 //	["updateAll", {}, {"a": "3"}, "printer"]  {"code":"lost",…} if this server no longer holds it
 //	["lock", "printer", {"waitMs": 0}]        {"code":"taken",…} if another server holds it
 //	["entries", "item/"]                      {"values":{"item/1":"milk"}}
-//	["watch", "item/"]                        {}, followed by notifications: see peer_watch.go
+//	["watch", "item/"]                        {}, followed by notifications: see watch.go
 //	["state"]                                 what state() returns to a page
 //	["found"]                                 {}, once the room has continued without its missing voters
 //	["read", ID], ["choose", ID]              the values of a history in the state's conflicts; keeps that history

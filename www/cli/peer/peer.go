@@ -274,7 +274,8 @@ func runPeer(ctx context.Context, o peerOptions, stdout, stderr io.Writer) (stat
 			}
 		}
 		if err := os.Rename(o.dir, archive); err != nil {
-			return command.ExitFailed, fmt.Errorf("%w; archiving its data failed: %w; if the directory is a mount point, "+
+			return command.ExitFailed, fmt.Errorf("%w; archiving its data failed: %w; "+
+				"if the directory is a mount point, "+
 				"or its parent is not writable, move the files into a subdirectory and give that to -data",
 				over.why, err)
 		}
