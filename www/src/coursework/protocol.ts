@@ -67,6 +67,7 @@ export interface TestResult {
   verdict: "passed" | "failed" | "skipped" | "untested";
   lines?: string;
   why?: string;
+  tooSlow?: boolean;
   seconds: number;
   peers: number;
   rpcs: number;
@@ -204,6 +205,7 @@ export interface Failure {
   replay?: string;
   loop?: Loop;
   stacks?: string;
+  raceVariable?: string;
   running?: boolean;
   outOfMemory?: boolean;
   afterSnapshot?: boolean;

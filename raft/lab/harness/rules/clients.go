@@ -92,7 +92,7 @@ func (t *Timeline) explainClients(ops []linearizability.Op, cause *Finding, viol
 // NotReturned returns the diagnosis for an operation that is stuck for an unknown reason. It has no rule.
 func NotReturned(op linearizability.Op) *Finding {
 	text := fmt.Sprintf("client %d has not returned from %v, which it called at %.3f s", op.Client, op, op.Call.Seconds())
-	return &Finding{Label: "Stalled", Server: -1, Hints: []string{}, Text: text}
+	return &Finding{Label: LabelStalled, Server: -1, Hints: []string{}, Text: text}
 }
 
 // StuckAfter is how long an operation must have waited for a report to say so.

@@ -34,6 +34,17 @@ const (
 	assumeAll                 = assumeVotes | assumeIndexes | assumeAcks
 )
 
+// A Label says what kind of fact a diagnosis states. A report prints it before that fact.
+type Label string
+
+const (
+	LabelStalled  Label = "Stalled"  // a step of progress did not happen
+	LabelObserved Label = "Observed" // a service did something that several bugs can cause
+	LabelBlocked  Label = "Blocked"  // the holder of a lock waits
+	LabelDeadlock Label = "Deadlock" // a lock can never be released
+	LabelCause    Label = "Cause"    // one line of the student's code is wrong
+)
+
 // A Finding reports that a server has violated a rule, or is suspected of having done so.
 type Finding struct {
 	Rule   Rule          `json:"rule"`
@@ -44,8 +55,8 @@ type Finding struct {
 	// Certain is set if the run has confirmed that the messages are decoded correctly, and no Raft that follows the
 	// paper behaves like this. Reports still label the finding "Suspected" until a safety violation is observed.
 	Certain bool `json:"certain"`
-	// Label is set for a diagnosis that is no violation seen in messages: "Stalled", "Observed", "Blocked" or "Deadlock".
-	Label string `json:"label,omitempty"`
+	// Label is set for a diagnosis that is no violation seen in messages.
+	Label Label `json:"label,omitempty"`
 	// Unrelated is set if the lab cannot tell whether the finding led to the test's failure.
 	Unrelated bool `json:"unrelated,omitempty"`
 	// Service is set if the rule is for a service, not for the Raft underneath it.
@@ -65,6 +76,10 @@ type Finding struct {
 	Read *Read `json:"-"`
 	// Request has the numbers and strings that identify a request which a server has not answered.
 	Request []string `json:"-"`
+	// Group is the group of a sharded service whose diagram shows the finding, or 0. Shard is nil unless the finding is
+	// about one shard.
+	Group int  `json:"-"`
+	Shard *int `json:"-"`
 
 	ask       query // finds the lines of a stall
 	code      *Code // the handler that did not take a step of progress, if the messages show it

@@ -157,7 +157,7 @@ func (p *progress) endOfTerm(term int) time.Duration {
 
 // stalled returns a diagnosis that begins with a server's name. e is the event after which the step was due, or nil.
 func (p *progress) stalled(server int8, e *event, ask query, format string, args ...any) *Finding {
-	f := &Finding{Label: "Stalled", Server: int(server), Hints: []string{},
+	f := &Finding{Label: LabelStalled, Server: int(server), Hints: []string{},
 		Text: fmt.Sprintf("server %d ", server) + fmt.Sprintf(format, args...)}
 	if p.group != "" {
 		f.Text = p.group + ": " + f.Text

@@ -9,12 +9,12 @@ import (
 	"tabraft/raft/lab/harness/record"
 )
 
-// explainLock makes the holder of a lock the diagnosis. The label is "Deadlock" if the lock can never be released.
+// explainLock makes the holder of a lock the diagnosis.
 func (b *recordingBuilder) explainLock(lock record.Blockage) {
-	chain, rule, label := b.holderOf(lock), WaitUnderLock, "Blocked"
+	chain, rule, label := b.holderOf(lock), WaitUnderLock, LabelBlocked
 	switch e := lock.Holder.Execution(); {
 	case lock.Twice || lock.Returned:
-		rule, label = LockNotReleased, "Deadlock"
+		rule, label = LockNotReleased, LabelDeadlock
 	case calls("Call")(lock.Holder.Site):
 		rule = RPCUnderLock
 	case e != nil && applyMessage(e) != nil:

@@ -13,7 +13,7 @@ import (
 // because package causes finds the violation only after the timeline has been built.
 // returned is the operation whose result is the violation, or nil.
 func (r *Recording) explainService(events []TimelineEvent, cause *Finding, returned *linearizability.Op) {
-	if r != nil && r.builder.submit != nil && cause.Label == "Stalled" { // the chain already shows where Submit waits
+	if r != nil && r.builder.submit != nil && cause.Label == LabelStalled { // the chain already shows where Submit waits
 		return
 	}
 	r.replaceChain(events, func(q *chainBuilder) {

@@ -21,7 +21,7 @@ func (b *recordingBuilder) explainSubmit() bool {
 		}
 		text := fmt.Sprintf("server %d has not returned from Submit, which was called at %s; %s at %s",
 			id, seconds(call.Since), reason, seconds(e.at))
-		b.submit = &Finding{Label: "Stalled", Server: id, Hints: []string{}, Text: text}
+		b.submit = &Finding{Label: LabelStalled, Server: id, Hints: []string{}, Text: text}
 		q := b.newChain(call.Server, endOfRun)
 		q.answer(func(q *chainBuilder) {
 			q.add(call.Line, "is still in Submit, at this line").isPlace = true

@@ -100,7 +100,8 @@ func TestJUnitNamesARaceThatCostsPoints(t *testing.T) {
 func TestLimitsOnHelpApplyToTheNoteAboutRaces(t *testing.T) {
 	p := parsePoints(t, nil, "races count\nTestReElection 1")
 	const found = "data race on rf.log: written at raft.go:1, read at raft.go:2"
-	m := &Scorecard{Tests: p.tests([]*Test{{ID: "ReElection2A", Runs: 1, Passed: 1, RaceCheck: &RaceCheck{Race: found}}})}
+	check := &RaceCheck{Race: found, Variable: "rf.log"}
+	m := &Scorecard{Tests: p.tests([]*Test{{ID: "ReElection2A", Runs: 1, Passed: 1, RaceCheck: check}})}
 	p.score(m)
 	details := []string{"earn no points", "data race", "rf.log", "raft.go"}
 	for step, shown := range map[disclosure.Step]int{

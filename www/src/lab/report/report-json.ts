@@ -85,6 +85,7 @@ export interface Run {
   verdict: TestResult["verdict"];
   lines?: string;
   why?: string;
+  tooSlow?: boolean;
   seconds: number;
   peers: number;
   rpcs: number;
@@ -113,6 +114,7 @@ export interface Repetition {
 /** grade.RaceCheck */
 export interface RaceCheck {
   race?: string;
+  variable?: string;
   counts?: boolean;
   unchecked?: string;
 }

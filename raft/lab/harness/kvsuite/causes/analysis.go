@@ -106,9 +106,16 @@ func newFinding(rule rules.Rule, at time.Duration, server int, proof, format str
 
 // observed returns a fact that several bugs can cause. Reports show its label instead of its rule, which only
 // supplies the hints.
-func observed(label string, rule rules.Rule, at time.Duration, server int, format string, args ...any) *rules.Finding {
+func observed(rule rules.Rule, at time.Duration, server int, format string, args ...any) *rules.Finding {
 	f := newFinding(rule, at, server, "", format, args...)
-	f.Label = label
+	f.Label = rules.LabelObserved
+	return f
+}
+
+// stalled is like observed, for something that did not happen.
+func stalled(rule rules.Rule, at time.Duration, server int, format string, args ...any) *rules.Finding {
+	f := newFinding(rule, at, server, "", format, args...)
+	f.Label = rules.LabelStalled
 	return f
 }
 

@@ -43,7 +43,7 @@ func (r *Recorder) Machines(all []Machine, now time.Duration) *rules.Finding {
 	leads := r.leaderAt(now)
 	for _, m := range all {
 		if m.Waiting > 0 && leads != nil && leads.server != m.Server {
-			return observed("Stalled", WaitsAfterDeposed, leads.since, m.Server,
+			return stalled(WaitsAfterDeposed, leads.since, m.Server,
 				"server %d still has calls waiting in Submit (%d); server %d acted as leader at %s", m.Server, m.Waiting,
 				leads.server, seconds(leads.since))
 		}

@@ -91,10 +91,11 @@ func (r *Shards) conflictingConfigs(shard int, proof string) *rules.Finding {
 			continue
 		}
 		if f := first[i.num]; f != nil && f.group != i.group {
-			return newFinding(TwoConfigs, i.handled, -1, proof,
+			conflict := newFinding(TwoConfigs, i.handled, -1, proof,
 				"%s installed shard %d in group %d for configuration %d; "+
 					"%s had installed it in group %d for the same number",
 				r.names[i.clerk], shard, i.group, i.num, r.names[f.clerk], f.group)
+			return about(conflict, i.group, shard)
 		}
 		first[i.num] = i
 	}
@@ -122,15 +123,17 @@ func (r *Shards) lostStateInMove(moves []*request) *rules.Finding {
 				continue
 			}
 			if q.method == freeze && q.group == before.group && q.size < before.size {
-				return newFinding(FreezeAgain, q.handled, -1, "",
+				f := newFinding(FreezeAgain, q.handled, -1, "",
 					"group %d returned only %d bytes when it froze shard %d "+
 						"again for configuration %d; an earlier freeze returned %d",
 					q.group, q.size, q.shard, q.num, before.size)
+				return about(f, q.group, q.shard)
 			}
 			if q.method == install && q.size < before.size {
-				return newFinding(WrongStateInstalled, q.handled, -1, "",
+				f := newFinding(WrongStateInstalled, q.handled, -1, "",
 					"%s installed shard %d in group %d with only %d bytes; FreezeShard in group %d had returned %d",
 					r.names[q.clerk], q.shard, q.group, q.size, before.group, before.size)
+				return about(f, q.group, q.shard)
 			}
 			break
 		}
@@ -147,8 +150,10 @@ func (r *Shards) missingMaybe(ops []linearizability.Op, verdict linearizability.
 		}
 		for _, q := range r.requests {
 			if q.method == put && q.ok() && q.key == o.Key && q.value == o.Value && q.version == o.Version && q.group > 0 {
-				return newFinding(MaybeNotReturned, o.Return, -1, "The group had replied OK to it.",
+				f := newFinding(MaybeNotReturned, o.Return, -1, "The group had replied OK to it.",
 					"client %d returned ErrVersion for %v, which group %d had received", o.Client, o, q.group)
+				f.Group = q.group
+				return f
 			}
 		}
 	}
@@ -220,14 +225,16 @@ func (r *Shards) unanswered(ops []linearizability.Op, now time.Duration) *rules.
 		}
 	}
 	if n := len(asked); n > 2 && now-read > longWait {
-		return observed("Stalled", ConfigNotReread, asked[n-1].sent, -1, "%s waits for shard %d, but has not read the "+
+		f := stalled(ConfigNotReread, asked[n-1].sent, -1, "%s waits for shard %d, but has not read the "+
 			"configuration since %s; it has sent %d requests, the last to group %d",
 			client, shard, seconds(read), n, asked[n-1].group)
+		return about(f, asked[n-1].group, shard)
 	}
 	q := r.lastRefusal(client, shard)
 	if q != nil && q.sent >= ops[op].Call && r.neverArrived(shard, q.group) && !r.mayHaveArrived(shard, q.group) {
-		return observed("Stalled", PublishedEarly, q.handled, -1, "%s waits for shard %d, which group %d rejects; "+
+		f := stalled(PublishedEarly, q.handled, -1, "%s waits for shard %d, which group %d rejects; "+
 			"no InstallShard has made that group its latest owner", client, shard, q.group)
+		return about(f, q.group, shard)
 	}
 	return nil
 }
@@ -339,8 +346,9 @@ func (r *Shards) unfinishedMove(rule rules.Rule, steps ...method) *rules.Finding
 			began := slices.MaxFunc(r.moves[shard], func(a, b *request) int { return a.num - b.num })
 			succeeded := func(q *request) bool { return q.method == step && q.num == began.num && q.ok() }
 			if began.method == freeze && !slices.ContainsFunc(r.moves[shard], succeeded) {
-				return observed("Stalled", rule, began.sent, -1, "no %s of shard %d for configuration %d has got the "+
+				f := stalled(rule, began.sent, -1, "no %s of shard %d for configuration %d has got the "+
 					"reply OK; its move from group %d began at %s", step, shard, began.num, began.group, seconds(began.sent))
+				return about(f, began.group, shard)
 			}
 		}
 	}

@@ -6,9 +6,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
-	"strconv"
 	"time"
 
 	"tabraft/raft/lab/harness/rules"
@@ -61,20 +59,16 @@ func (r *Shards) Ownership() (all []rules.ShardChange) {
 // maxMoveNotes is the maximum number of notes that AddMoves adds.
 const maxMoveNotes = 8
 
-var shardNamed = regexp.MustCompile(`\bshard (\d+)`)
-
 // AddMoves adds evidence to a finding about one shard: the last operations of the store and the groups on that shard.
 func (r *Shards) AddMoves(f *rules.Finding) {
-	named := shardNamed.FindStringSubmatch(f.Text)
-	if named == nil {
+	if f.Shard == nil {
 		return
 	}
-	shard, _ := strconv.Atoi(named[1])
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var notes []rules.Note
 	for _, q := range r.requests {
-		note := rules.Note{At: q.handled, Actor: fmt.Sprint("G", q.group), Text: r.describe(q, shard)}
+		note := rules.Note{At: q.handled, Actor: fmt.Sprint("G", q.group), Text: r.describe(q, *f.Shard)}
 		if q.group == 0 {
 			note.Actor = "Store"
 		}

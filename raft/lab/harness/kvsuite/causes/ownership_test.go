@@ -43,7 +43,7 @@ func TestFindingAboutShardShowsItsMoves(t *testing.T) {
 		{clerk: 2, group: 2, method: get, shard: 1, err: "ErrWrongGroup", handled: 5},
 	}
 	f := newFinding(PublishedEarly, 5, -1, "", "client 7 waits for shard 1")
-	r.AddMoves(f)
+	r.AddMoves(about(f, 2, 1))
 	text := ""
 	for _, note := range f.Notes {
 		text += note.Actor + " " + note.Text + "\n"

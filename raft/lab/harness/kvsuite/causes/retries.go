@@ -46,6 +46,7 @@ func withReply(stall *rules.Finding, op linearizability.Op, last *reply, isMisdi
 	stall = cmp.Or(stall, rules.NotReturned(op))
 	stall.Text += fmt.Sprintf("; at %s, %s answered client %d with %.60s",
 		seconds(last.at), server, op.Client, cmp.Or(last.text, "an empty error"))
+	stall.Group = cmp.Or(stall.Group, last.group)
 	if !isMisdirected {
 		stall.At, stall.IsRetry = last.at, true
 	}

@@ -50,7 +50,7 @@ func (l *analysis) lostWrite(write, read int) *rules.Finding {
 		return nil
 	}
 	if slices.ContainsFunc(leaves(got.reply), func(l leaf) bool { return isValueWith(l, o.Value) }) {
-		return observed("Observed", WrongReadResult, z.Return, -1,
+		return observed(WrongReadResult, z.Return, -1,
 			"%s returned from %v without the value of %v; the reply of server %d had that value",
 			l.client(read), z, o, got.server)
 	}
@@ -68,13 +68,13 @@ func (l *analysis) lostWrite(write, read int) *rules.Finding {
 		return newFinding(rules.SnapshotLost, s.snapshotDroppedAt, id, "",
 			"the Raft of server %d saved its state without the snapshot that it had saved before", id)
 	}
-	f := observed("Observed", NewRequestSkipped, z.Return, id,
+	f := observed(NewRequestSkipped, z.Return, id,
 		"%s read from server %d without getting the value of %v, which server %d had answered",
 		l.client(read), id, o, ack.server)
-	stored := observed("Observed", WrongReadResult, got.handled, id,
+	stored := observed(WrongReadResult, got.handled, id,
 		"server %d answered %v without the value of %v; its store had that value", id, z, o)
 	if bytes.Contains(s.initialSnapshot, []byte(o.Value)) {
-		return observed(f.Label, SnapshotNotRead, s.startedAt, id,
+		return observed(SnapshotNotRead, s.startedAt, id,
 			"%s; server %d restarted at %s with a snapshot that contains that value", f.Text, id, seconds(s.startedAt))
 	}
 	f.Written = o.Value
@@ -197,7 +197,7 @@ func (l *analysis) contradiction(verdict linearizability.Verdict) *rules.Finding
 	last := verdict.Last
 	switch z := &l.ops[last]; {
 	case z.Finds && z.Value != "" && strings.Count(z.Got, z.Value) >= l.appendCount(last):
-		f := observed("Observed", DuplicateExecuted, z.Return, 0, "%v returned an old value that already contains it", z)
+		f := observed(DuplicateExecuted, z.Return, 0, "%v returned an old value that already contains it", z)
 		f.Notes, f.Written = l.attempts(last), z.Value
 		return cmp.Or(l.retryWithoutID(last), f)
 	case z.Kind != linearizability.Get && !z.Finds || z.GotVersion > 0:

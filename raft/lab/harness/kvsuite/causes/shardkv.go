@@ -87,14 +87,16 @@ func (r *ShardKV) CheckOwnership(ops []linearizability.Op) *rules.Finding {
 		switch {
 		case q.num < len(r.Owners):
 		case before == nil || !slices.ContainsFunc(r.Owners, func(owners []int) bool { return owners[q.shard] == q.group }):
-			return newFinding(UnassignedShardServed, q.handled, -1, "",
+			f := newFinding(UnassignedShardServed, q.handled, -1, "",
 				"group %d served shard %d (%v), which no configuration assigns to it",
 				q.group, q.shard, ops[q.op])
+			return about(f, q.group, q.shard)
 		default:
-			return newFinding(TwoGroups, q.handled, -1, "",
+			f := newFinding(TwoGroups, q.handled, -1, "",
 				"shard %d was served by groups %d and %d; group %d answered %v after group %d had served it, "+
 					"and no configuration from %d on assigns it to group %[4]d",
 				q.shard, min(q.group, before.group), max(q.group, before.group), q.group, ops[q.op], before.group, before.num)
+			return about(f, min(q.group, before.group), q.shard)
 		}
 	}
 	return nil
@@ -119,9 +121,11 @@ func (r *ShardKV) contradiction(ops []linearizability.Op, verdict linearizabilit
 		if len(calls) == 0 || got == nil {
 			return nil
 		}
-		return observed("Observed", rule, got.handled, -1, "%s read from group %d %s %v; that write had first reached "+
+		f := observed(rule, got.handled, -1, "%s read from group %d %s %v; that write had first reached "+
 			"group %d, and last group %d", l.client(last), r.groupOf(got.server), how, &ops[write],
 			r.groupOf(calls[0].server), r.groupOf(calls[len(calls)-1].server))
+		f.Group = r.groupOf(got.server)
+		return f
 	}
 	return l.wrongValue(verdict, func(write, _ int) *rules.Finding {
 		return cmp.Or(l.retryWithoutID(write), state(DedupTableNotMoved, "more than one copy of", write))
@@ -139,9 +143,10 @@ func (r *ShardKV) unanswered(ops []linearizability.Op, now time.Duration) *rules
 	if r.groupOf(last.server) != r.Owners[num][shard] {
 		rule = ConfigNotReread
 	}
-	stall := observed("Stalled", rule, last.sent, -1, "%s has sent %d requests for %v, the last to group %d; "+
+	stall := stalled(rule, last.sent, -1, "%s has sent %d requests for %v, the last to group %d; "+
 		"configuration %d assigns shard %d to group %d",
 		l.client(op), len(calls), &ops[op], r.groupOf(last.server), num, shard, r.Owners[num][shard])
+	stall.Group = r.groupOf(last.server)
 	return withReply(stall, ops[op], repeated(repliesTo(calls, r.Locate), now), rule == ConfigNotReread)
 }
 

@@ -248,25 +248,35 @@ func (r *Shards) checkServed(q *request) *rules.Finding {
 	const proof = "The shard has not been installed in this group since then."
 	switch {
 	case len(installs) == 0 && q.group != int(shardcfg.Gid1):
-		return newFinding(UnassignedShardServed, q.handled, -1, "The group has accepted no InstallShard for it.",
+		f := newFinding(UnassignedShardServed, q.handled, -1, "The group has accepted no InstallShard for it.",
 			"group %d served shard %d (%s %s: %s), which it did not start with", q.group, q.shard, q.method, q.key, q.err)
+		return about(f, q.group, q.shard)
 	case frozen != nil && r.restarts[q.group] > frozen.handled:
-		return newFinding(ShardStateNotInSnapshot, q.handled, -1, proof,
+		f := newFinding(ShardStateNotInSnapshot, q.handled, -1, proof,
 			"shard %d was served by group %d after a restart from a snapshot; the group had frozen it for configuration %d",
 			q.shard, q.group, frozen.num)
+		return about(f, q.group, q.shard)
 	case other > 0 && r.conflictingConfigs(q.shard, "") != nil:
 		return r.conflictingConfigs(q.shard, fmt.Sprintf("Groups %d and %d both serve it.", min(other, q.group),
 			max(other, q.group)))
 	case other > 0:
-		return newFinding(TwoGroups, q.handled, -1, proof, "shard %d was served by groups %d and %d%s",
+		f := newFinding(TwoGroups, q.handled, -1, proof, "shard %d was served by groups %d and %d%s",
 			q.shard, min(other, q.group),
 			max(other, q.group), frozenSince(frozen))
+		return about(f, min(other, q.group), q.shard)
 	case frozen != nil:
-		return newFinding(FrozenAnswers, q.handled, -1, proof,
+		f := newFinding(FrozenAnswers, q.handled, -1, proof,
 			"group %d served shard %d (%s %s: %s)%s", q.group, q.shard,
 			q.method, q.key, q.err, frozenSince(frozen))
+		return about(f, q.group, q.shard)
 	}
 	return nil
+}
+
+// about completes a finding with the group whose diagram shows it, and with its shard.
+func about(f *rules.Finding, group, shard int) *rules.Finding {
+	f.Group, f.Shard = group, &shard
+	return f
 }
 
 // installs returns the requests so far that may have installed q's shard in q's group.

@@ -55,7 +55,7 @@ func (l *analysis) unanswered(now time.Duration) *rules.Finding {
 		} else if leads != nil && !l.commitsSince(last.server, last.delivered) {
 			return nil // the server may be waiting for its Raft
 		}
-		f := observed("Stalled", rule, last.delivered, last.server, "server %d has not replied to %v, which it "+
+		f := stalled(rule, last.delivered, last.server, "server %d has not replied to %v, which it "+
 			"received from %s at %s", last.server, o, l.client(op), seconds(last.delivered))
 		for _, part := range identity(last.args, o) {
 			f.Request = append(f.Request, part.text)
@@ -64,7 +64,7 @@ func (l *analysis) unanswered(now time.Duration) *rules.Finding {
 	case leads != nil && now-max(leads.since, o.Call) >= 5*longWait && !slices.ContainsFunc(calls, func(c *call) bool {
 		return c.server == leads.server && c.sent >= leads.since
 	}):
-		return observed("Stalled", ClientSticksToServer, last.sent, -1, "server %d acted as leader at %s, but %s has "+
+		return stalled(ClientSticksToServer, last.sent, -1, "server %d acted as leader at %s, but %s has "+
 			"not sent it %v since", leads.server, seconds(leads.since), l.client(op), o)
 	}
 	replies := repliesTo(calls, func(server int) (int, int) { return 0, server })
@@ -130,7 +130,7 @@ func (l *analysis) slow() *rules.Finding {
 		return nil
 	}
 	each := func(d time.Duration) string { return millis(d / time.Duration(n)) }
-	return observed("Observed", SlowAnswer, 0, -1, "the average write takes %s and %.1f requests; the lab saw %s pass "+
+	return observed(SlowAnswer, 0, -1, "the average write takes %s and %.1f requests; the lab saw %s pass "+
 		"before its entry was sent, and %s after a majority had replied",
 		each(total), float64(requests)/float64(n), each(toSend), each(toAnswer))
 }
