@@ -106,5 +106,5 @@ func (o *labRunOptions) blameField(r builder.Result) {
 			o.sources = unexported.Read(files)
 		}
 	}
-	f.BlameField(unexported.Find(o.sources, f.Unsent))
+	f.Rediagnose(engine.Evidence{Field: unexported.Find(o.sources, f.Unsent)})
 }

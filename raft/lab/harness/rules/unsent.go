@@ -45,6 +45,18 @@ func (f *Finding) CanFollowFromZero(field string, saved bool) bool {
 // voterName matches the field that tells a voter for whom it votes.
 var voterName = namePattern{[][]string{{"candi", "from", "sender"}}, nil}
 
+// Clone returns a timeline that StartAt and RemoveLines can change without affecting t, which may be nil.
+func (t *Timeline) Clone() *Timeline {
+	if t == nil {
+		return nil
+	}
+	clone := *t
+	if t.Recording != nil {
+		clone.Recording = new(*t.Recording)
+	}
+	return &clone
+}
+
 // StartAt makes a declaration the place to start. It removes the evidence for the previous diagnosis. t may be nil.
 func (t *Timeline) StartAt(declaration *Code, remark string) {
 	if t == nil {

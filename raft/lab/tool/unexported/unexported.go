@@ -1,5 +1,5 @@
 // Package unexported finds the declaration of a field that gob left out, if the code that receives the value needs it.
-// The page, `lab run` and `lab grade` all call Find, and pass its result to engine.Failure.BlameField.
+// The page, `lab run` and `lab grade` all call Find, and pass its result on as engine.Evidence.Field.
 //
 // An unexported field can be harmless although it has a value: a timestamp that only the sender reads, or a note that
 // is only printed. So a field counts only if it is read on the receiving side, outside a call that prints.
