@@ -1,6 +1,31 @@
 package rules
 
-import "testing"
+import (
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+
+	"tabraft/raft/testkit/must"
+)
+
+func TestNoPackageOfGoIsTheStudents(t *testing.T) {
+	if !slices.IsSorted(standardPackages) {
+		t.Error("standardPackages is not sorted")
+	}
+	out, err := exec.Command("go", "list", "std").Output()
+	must.Succeed(t, err)
+	for _, pkg := range strings.Fields(string(out)) {
+		if IsStudentCode(pkg + ".f") {
+			t.Errorf("add %s to standardPackages", pkg)
+		}
+	}
+	for _, pkg := range []string{"raft", "main", "6.5840/raft1", "go/raft", "myraft/internal/log", "example.com/log"} {
+		if !IsStudentCode(pkg + ".f") {
+			t.Errorf("%s may be a student's", pkg)
+		}
+	}
+}
 
 func TestOnlyTheLocksOfSyscallThatWebAssemblyHasDrawDelays(t *testing.T) {
 	for function, draws := range map[string]bool{
