@@ -39,6 +39,7 @@ type call struct {
 type result struct {
 	data []byte
 	why  Reason // if 0, data is the reply
+	err  error  // why the call was Refused
 }
 
 // RoundTrip performs a call in three stages: it delivers the request, runs the handler, and delivers the reply. The
@@ -59,6 +60,9 @@ func (e *netEnd) RoundTrip(req Request) ([]byte, bool) {
 		return c.lose(why)
 	}
 	r := c.execute(h)
+	if r.err != nil {
+		n.complain(r.err)
+	}
 	if r.why != 0 {
 		return c.lose(r.why)
 	}
@@ -235,8 +239,7 @@ func (c *call) run(s *Server, r *result) {
 		func(args any) { n.observe(c, Event{Step: Delivered, Args: args}) },
 		func(reply any, code uintptr) { n.observe(c, Event{Step: Handled, Reply: reply, Code: code}) })
 	if err != nil {
-		n.complain(err)
-		r.why = Refused
+		r.why, r.err = Refused, err
 		return
 	}
 	r.data, r.why = data, 0

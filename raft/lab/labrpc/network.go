@@ -55,8 +55,8 @@ type Config struct {
 	// Observe, if not nil, is called for each step of each call, by one goroutine at a time and in
 	// order. It must not wait.
 	Observe func(Event)
-	// Complain is called for invalid calls: the method does not exist, or gob cannot encode the arguments. It is called
-	// once for each distinct error. If it is nil, errors go to the standard log.
+	// Complain is called for invalid calls: the method does not exist, or gob cannot encode the arguments. The
+	// goroutine that made the call runs it, once for each distinct error. If it is nil, errors go to the standard log.
 	Complain func(error)
 	// Panicked, if not nil, is called when a method panics, with the end's name, the method, and
 	// the value of the panic. The panicking goroutine calls it, so it can read the stack. The call

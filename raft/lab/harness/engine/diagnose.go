@@ -12,9 +12,13 @@ import (
 // precedence lists what can explain a failure, the strongest first. The first that applies is the diagnosis.
 var precedence = []func(*explanation) bool{
 	(*explanation).byLowerCaseField,
+	(*explanation).byBlockedMake,
+	(*explanation).byRaftSlip,
 	(*explanation).byFirstFinding,
+	(*explanation).byShortWait,
 	(*explanation).byLockHolder,
 	(*explanation).byBlockedGoroutines,
+	(*explanation).byFailedCall,
 	(*explanation).byServiceRule,
 	(*explanation).byRaft,
 	(*explanation).byServiceFact,
@@ -37,8 +41,8 @@ func Diagnose(e Evidence) *Failure {
 	return &x.Failure
 }
 
-// Rediagnose replaces f with its diagnosis in the light of more evidence. It is for hosts, which learn of other runs and
-// of the source code.
+// Rediagnose replaces f with its diagnosis in the light of more evidence. It is for hosts, which learn of other runs
+// and of the source code.
 func (f *Failure) Rediagnose(more Evidence) {
 	more.Failure = *f
 	*f = *Diagnose(more)
@@ -59,7 +63,8 @@ func newExplanation(e Evidence) *explanation {
 		x.Diagnosis, x.Finding, x.Also, x.Unread = r.Diagnosis, r.Finding, r.Also, r.Unread
 		x.Code, x.Trace, x.Timeline = cmp.Or(x.Code, r.Code), r.Trace, r.Timeline
 	}
-	x.Also, x.Timeline, x.blockage = slices.Clone(x.Also), x.Timeline.Clone(), nil
+	x.Also, x.Timeline = slices.Clone(x.Also), x.Timeline.Clone()
+	x.blockage, x.blockedMake = nil, nil // the result does not keep these
 	x.Code = cmp.Or(x.Code, e.Line)
 	if start := e.LoopStart; start != nil {
 		x.Code, x.Message = start, x.Loop.Message(fmt.Sprintf("the loop at %s, in %s,", start.Place(), start.Func))
@@ -79,7 +84,7 @@ func (x *explanation) takeBlockage() {
 		return
 	}
 	x.Finding, x.Code = b.finding, cmp.Or(b.code, x.Code)
-	x.Also = slices.DeleteFunc(x.Also, func(also rules.Finding) bool { return !also.Certain })
+	x.Also = slices.DeleteFunc(x.Also, isSuspected)
 	recordingShowsMore := x.recording() != nil && x.Diagnosis != nil
 	if b.clause != "" && !(recordingShowsMore && (x.Kind == rules.Blocked || x.Kind == rules.Deadlock)) {
 		x.Message += ": " + b.clause
@@ -129,7 +134,7 @@ func (x *explanation) byLowerCaseField() bool {
 		return false
 	}
 	if x.Finding != nil {
-		x.Also = slices.Insert(x.Also, 0, *x.Finding)
+		x.Also, x.Finding = slices.Insert(x.Also, 0, *x.Finding), nil
 	}
 	x.blame(lowerCaseField(field))
 	return true
@@ -137,10 +142,48 @@ func (x *explanation) byLowerCaseField() bool {
 
 // blame makes one line the cause, and the place to start.
 func (x *explanation) blame(s *Slip) {
-	x.Finding, x.NotYet, x.Replay, x.Delays, x.Delayed = nil, nil, "", "", nil
+	x.NotYet, x.Replay, x.Delays, x.Delayed = nil, "", "", nil
 	x.Diagnosis = &rules.Finding{Label: rules.LabelCause, Server: -1, Text: s.Text, Hints: s.Hints}
 	x.Code = s.Code
 	x.Timeline.StartAt(s.Code, s.Remark)
+}
+
+// blameSlip is like blame, for a slip that may be nil. It reports whether there is one.
+func (x *explanation) blameSlip(s *Slip) bool {
+	if s != nil {
+		x.dropSuspicions()
+		x.blame(s)
+	}
+	return s != nil
+}
+
+// dropSuspicions keeps only the certain findings, because the others are consequences of the cause.
+func (x *explanation) dropSuspicions() {
+	x.Also = slices.DeleteFunc(x.Also, isSuspected)
+	if x.Finding != nil && !x.Finding.Certain {
+		x.Finding = nil
+	}
+	x.NotYet = nil
+}
+
+func isSuspected(f rules.Finding) bool { return !f.Certain }
+
+// byBlockedMake applies if Make has not returned, and no lock accounts for that.
+func (x *explanation) byBlockedMake() bool {
+	observed := &x.evidence.Failure
+	return observed.blockage == nil && !x.byLockHolder() && x.blameSlip(observed.blockedMake)
+}
+
+// byRaftSlip applies if the observer has found a request without its term, or a timeout in the wrong unit. It also
+// keeps the cause of an earlier diagnosis.
+func (x *explanation) byRaftSlip() bool {
+	if !x.HasCause() || x.evidence.Failure.blockage != nil {
+		return false
+	}
+	if x.evidence.Raft != nil {
+		x.dropSuspicions()
+	}
+	return true
 }
 
 // byFirstFinding applies if the run's first finding violates the likeliest rule. Its diagram was drawn when the
@@ -161,6 +204,12 @@ func (x *explanation) byFirstFinding() bool {
 	return true
 }
 
+// byShortWait applies if the servers did too much, and one of their loops waits only for nanoseconds.
+func (x *explanation) byShortWait() bool {
+	didTooMuch := x.Kind == rules.TooMuchWork || x.Kind == rules.Spin || x.Kind == rules.TooManyRPCs
+	return didTooMuch && x.blameSlip(x.evidence.ShortWait)
+}
+
 // byLockHolder applies if a recording shows who holds the lock for which others wait.
 func (x *explanation) byLockHolder() bool {
 	return x.Diagnosis != nil && (x.Diagnosis.Label == rules.LabelBlocked || x.Diagnosis.Label == rules.LabelDeadlock)
@@ -174,6 +223,14 @@ func (x *explanation) byBlockedGoroutines() bool {
 	}
 	x.Diagnosis = observation(rules.LabelBlocked, b.finding)
 	return true
+}
+
+// byFailedCall applies if a Call could not succeed. It looks like a lost message, which can keep any test waiting, but
+// can neither violate a rule nor stop a goroutine.
+func (x *explanation) byFailedCall() bool {
+	hasViolation := x.Harm != "" || x.Kind == rules.RuleBroken || x.Diagnosis != nil && x.Diagnosis.Certain
+	hasStopped := x.isPanic() && x.PanicIn != InTester || x.Running || x.Kind == rules.Blocked || x.Kind == rules.Deadlock
+	return !hasViolation && !hasStopped && x.blameSlip(x.evidence.FailedCall)
 }
 
 // byServiceRule applies if the service has violated one of its rules, and that outranks the Raft's finding.
@@ -253,7 +310,7 @@ func (x *explanation) removeInnocentLines() {
 	isUnfinished := x.NotYet != nil && (!x.isPanic() || x.PanicIn == InTester)
 	// Unless a rule was broken, the lines only show where clients happened to wait when the tester panicked.
 	onlyShowsClients := x.evidence.OfService && x.PanicIn == InTester && (x.Finding == nil || !x.Finding.Certain)
-	if isUnfinished || onlyShowsClients {
+	if isUnfinished || onlyShowsClients && !x.HasCause() {
 		x.Code = nil
 		x.Timeline.RemoveLines()
 	}
@@ -302,7 +359,7 @@ func (x *explanation) addUnsent() {
 
 // addDelays mentions the seed's delays, if nothing else explains the failure.
 func (x *explanation) addDelays() {
-	hasRule := x.Diagnosis != nil && x.Diagnosis.Rule != ""
+	hasRule := x.HasCause() || x.Diagnosis != nil && x.Diagnosis.Rule != ""
 	if !x.evidence.HasDelayed || hasRule || x.NotYet != nil || x.Running || x.Kind == rules.TooMuchWork {
 		return
 	}

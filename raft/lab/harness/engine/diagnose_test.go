@@ -62,6 +62,16 @@ func lostField(e *Evidence) {
 	e.Failure.Unsent, e.Field = []unsent.Field{field}, &unsent.Declaration{Field: field, File: "raft.go", Line: 1}
 }
 
+func slip(name string) *Slip { return &Slip{Text: name, Code: line(name)} }
+
+func shortWait(e *Evidence)   { e.ShortWait = slip("wait") }
+func refusedCall(e *Evidence) { e.FailedCall = slip("call") }
+func blockedMake(e *Evidence) { e.Failure.blockedMake = slip("Make") }
+
+func unsetTerm(e *Evidence) {
+	e.Raft.Diagnosis, e.Raft.Code = &rules.Finding{Label: rules.LabelCause, Text: "term"}, line("startElection")
+}
+
 func serviceFact(e *Evidence) {
 	e.Service = &rules.Finding{Label: rules.LabelStalled, Text: "service fact"}
 }
@@ -106,11 +116,24 @@ var precedenceCases = []struct {
 	{[]source{raftRule(true), firstFinding(rules.LogNotSaved)}, "raft rule", "RequestVote"},
 	{[]source{raftStall, firstFinding(rules.LogNotSaved), failedWith(rules.TooMuchWork)}, "first finding", "first"},
 
+	{[]source{raftRule(false), serviceRule(false), unfinished, refusedCall}, "call", "call"},
+	{[]source{raftRule(true), refusedCall}, "raft rule", "RequestVote"},
+	{[]source{failedWith(rules.TwoLeaders), refusedCall}, "", ""},
+	{[]source{panics, refusedCall}, "", "panics"},
+	{[]source{blockedGoroutines, refusedCall}, "blocked", "waiter"},
+	{[]source{raftStall, shortWait}, "stall", "ticker"},
+	{[]source{raftStall, refusedCall, shortWait, failedWith(rules.TooMuchWork)}, "wait", "wait"},
+	{[]source{shortWait, firstFinding(rules.DoubleVote), failedWith(rules.TooMuchWork)}, "first finding", "first"},
+	{[]source{blockedMake, failedWith(rules.Blocked)}, "Make", "Make"},
+	{[]source{blockedMake, blockedGoroutines}, "blocked", "waiter"},
+	{[]source{raftRule(true), firstFinding(rules.DoubleVote), unfinished, unsetTerm}, "term", "startElection"},
+
 	{[]source{raftRule(true), firstFinding(rules.DoubleVote), unfinished, lostField}, fieldText, "Args"},
 }
 
 func evidenceFrom(sources []source) Evidence {
-	e := Evidence{Failure: Failure{Kind: rules.NoLeader}, Raft: &rules.Explanation{Timeline: &rules.Timeline{}}}
+	e := Evidence{Failure: Failure{Kind: rules.NoLeader, Message: "it failed"}}
+	e.Raft = &rules.Explanation{Timeline: &rules.Timeline{}}
 	for _, add := range sources {
 		add(&e)
 	}
@@ -129,6 +152,16 @@ func TestStrongestEvidenceIsTheDiagnosis(t *testing.T) {
 		}
 		if diagnosis != c.diagnosis || start != c.start {
 			t.Errorf("case %d: got %q in %q, want %q in %q", i, diagnosis, start, c.diagnosis, c.start)
+		}
+	}
+}
+
+// The grader and the comparison with the textbook rely on a certain finding.
+func TestCauseKeepsOnlyTheCertainFindings(t *testing.T) {
+	for _, certain := range []bool{false, true} {
+		f := Diagnose(evidenceFrom([]source{raftRule(certain), unsetTerm}))
+		if (f.Finding != nil) != certain {
+			t.Errorf("with a finding whose Certain is %t, the likeliest rule is %v", certain, f.Finding)
 		}
 	}
 }

@@ -21,6 +21,8 @@ type Evidence struct {
 	NotYet *rules.NotYet
 	// Unsent lists the unexported fields that have lost a value.
 	Unsent []unsent.Field
+	// ShortWait is the wait of a loop that hardly waits, and FailedCall the first Call that could not succeed.
+	ShortWait, FailedCall *Slip
 	// HasDelayed is set if the seed has delayed a goroutine.
 	HasDelayed bool
 	// FirstFinding is the run's first finding, which was diagnosed when it occurred.
@@ -49,15 +51,6 @@ type Evidence struct {
 	Line *rules.Code
 	// Aimed is the failure of a run in mode Aimed.
 	Aimed *Failure
-}
-
-// A Slip is a mistake in one line, such as a lower-case field.
-type Slip struct {
-	Text  string
-	Hints []string
-	Code  *rules.Code
-	// Remark says what that line does, among the recorded lines.
-	Remark string
 }
 
 // A blockage is what the stacks suggest about goroutines that wait. It is a guess, because a mutex does not record its
@@ -89,14 +82,17 @@ func (b *Base) addRaft(e *Evidence, watch *rules.Observer, kind rules.Kind) {
 		kind = rules.NoAgreement // the test would have waited in vain for the server that is stuck
 	}
 	waited := slices.Contains([]rules.Kind{rules.NoLeader, rules.NoAgreement, rules.Timeout, rules.Stalled}, kind)
-	if server := watch.Unresponsive(); waited && server != "" && f.Stacks == "" && f.noteLock(b.stacks().ofServer(server)) {
-		f.blockage.clause = "" // the test's own message is complete
+	if server := watch.Unresponsive(); waited && server != "" && f.Stacks == "" {
+		if f.noteLock(b.stacks().ofServer(server)) {
+			f.blockage.clause = "" // the test's own message is complete
+		}
 	}
 	e.Raft = new(watch.Explain(kind))
 	if f.blockage != nil && e.Raft.Timeline.Recording == nil {
 		e.Raft.Timeline = watch.Timeline(f.blockage.finding)
 	}
 	e.Unsent = unsent.Fields(watch.SawRestart())
+	e.ShortWait, e.FailedCall = b.meter.shortWaits.slip(), b.failedCall.Load().slip()
 }
 
 // Culprit says whose finding Diagnose prefers, so that a source can draw the diagram for it. service is e.Service or

@@ -33,10 +33,12 @@ type cluster struct {
 	leaders      map[int]int // by term: the server that sent AppendEntries or InstallSnapshot
 	hasSnapshots bool
 	milestones   milestones
-	lastStart    event    // the last Start that accepted a command, which a flood may push out of the event log
-	failure      Kind     // set once a failure is being explained
-	diagnosis    *Finding // of that failure, or nil
-	covered      map[CoveragePoint]bool
+	// hadTerm says for each kind of request whether one has had a term other than 0.
+	hadTerm   [preVote + 1]bool
+	lastStart event    // the last Start that accepted a command, which a flood may push out of the event log
+	failure   Kind     // set once a failure is being explained
+	diagnosis *Finding // of that failure, or nil
+	covered   map[CoveragePoint]bool
 
 	termBegan     map[int]time.Duration // when a term was first seen
 	termForgotten bool                  // some server has restarted in an earlier term

@@ -27,6 +27,7 @@
 //
 //	commands.go              short names for the test's commands
 //	code.go                  locations and variables in the student's code
+//	standard.go              the packages of Go's standard library
 //	fields.go                finding fields by name in the student's structs
 //	numbering.go             the paper's indexes and the student's
 //	message.go               decoding requests and replies
@@ -84,6 +85,7 @@
 //	observer_rpc.go          dispatches the steps of RPCs to the model and the checkers
 //	observer_server.go       does the same for all other events
 //	progress*.go             the first step of progress that did not happen
+//	slips.go                 a request without its term or its sender, and a timeout in the wrong unit
 //	cause.go                 decides which finding, if any, is the cause of a failed test
 //	unsent.go                the findings that a lower-case field can cause
 //	explain.go               the explanation of a failed test
@@ -91,7 +93,8 @@
 // # Repairing a report
 //
 // Search for the words of the wrong sentence. A diagnosis with a rule comes from a checker, and cause.go chose it. One
-// with the label "Stalled" comes from a step in progress*.go, and firstMissingStep chose that.
+// with the label "Stalled" comes from a step in progress*.go, and firstMissingStep chose that. Whether it outranks
+// a lock, a service's rule or a slip is decided in engine.Diagnose.
 //
 // The line after "Code:" is the first remark that chainBuilder.answer collects. That is a deviation from Figure 2 if
 // firstDeviation finds one, as in "changed x from 1 to 0" or "x stayed 0". Otherwise it is the first remark of the

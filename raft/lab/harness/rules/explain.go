@@ -22,7 +22,7 @@ type Explanation struct {
 
 // Explain explains a failure by a finding that is connected to it, if there is one: see cause.go.
 func (o *Observer) Explain(kind Kind) Explanation {
-	var stall, unfinished *Finding
+	var slip, stall, unfinished *Finding
 	o.checkAtEnd(func() {
 		o.appendChecker.onFailure(slices.Collect(maps.Values(o.inFlight)))
 		isLargest := func(e *event) bool { return e.kind == saved && e.stateSize >= o.largestSave }
@@ -31,6 +31,7 @@ func (o *Observer) Explain(kind Kind) Explanation {
 				o.largestSave)
 		}
 		p := o.newProgress()
+		slip = p.unsetTerm(kind)
 		stall, unfinished = p.firstMissingStep(kind), cmp.Or(p.unfinished(kind), p.keepLeaders(kind))
 	})
 	o.mu.Lock()
@@ -38,14 +39,14 @@ func (o *Observer) Explain(kind Kind) Explanation {
 	if o.startsAtTwoLeaders(kind) {
 		kind = TwoLeaders
 	}
-	o.failure, o.diagnosis = kind, cmp.Or(o.certainCause(kind), o.brokenRule(kind), stall, unfinished)
+	o.failure, o.diagnosis = kind, cmp.Or(slip, o.certainCause(kind), o.brokenRule(kind), stall, unfinished)
 	main := o.cause(kind, o.isPlausible)
 	e := Explanation{Diagnosis: o.diagnosis, Finding: main, Trace: o.diagram(nil), Timeline: o.timeline(main, maxShown)}
-	if r := e.Timeline.Recording; r != nil && cmp.Or(r.builder.lock, r.builder.submit) != nil {
-		e.Diagnosis = cmp.Or(r.builder.lock, r.builder.submit)
+	if r := e.Timeline.Recording; r != nil && r.builder.ownDiagnosis() != nil {
+		e.Diagnosis = r.builder.ownDiagnosis()
 	} else if d := e.Diagnosis; d != nil && d.Rule != "" {
 		e.Trace, e.Code = o.diagram(d), o.codeOf(d)
-	} else if slices.ContainsFunc(o.unread, unreadField.isPosition) && hasSteps(kind) {
+	} else if slip == nil && slices.ContainsFunc(o.unread, unreadField.isPosition) && hasSteps(kind) {
 		e.Timeline.RemoveLines() // the step that is missing may be in the messages that the lab cannot read
 	} else if d != nil {
 		e.Code = d.code
@@ -103,6 +104,20 @@ func (o *Observer) Unresponsive() string {
 		}
 	}
 	return ""
+}
+
+// CallOf returns the line of a pending Call of a method, or nil.
+func (o *Observer) CallOf(method string) *Code {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, number := range slices.Sorted(maps.Keys(o.inFlight)) {
+		if c := o.inFlight[number]; c.method == method {
+			if frames := c.stack.studentFrames(); len(frames) > 0 {
+				return &frames[0]
+			}
+		}
+	}
+	return nil
 }
 
 // codeOf returns the location in the student's code that caused a finding. Depending on the evidence, that is

@@ -45,6 +45,7 @@ var (
 	preVoteName   = namePattern{[][]string{prevWords}, nil}
 	// candidateName matches a number that belongs into a RequestVote, and not into an AppendEntries.
 	candidateName = namePattern{[][]string{{"candi", "lastlog"}}, nil}
+	senderName    = namePattern{[][]string{{"candi"}}, []string{"term", "log", "last"}}
 	// replyFlagName matches a flag that only a reply would have, whatever it means there.
 	replyFlagName = namePattern{[][]string{{"grant", "succ", "vote", "ok", "accept"}}, prevWords}
 	// harmlessName matches the names of extra fields, such as IDs and timestamps, that do not change the meaning of a
@@ -68,6 +69,7 @@ type layout struct {
 	snapIndex, snapTerm     int
 	commit, preVote         int
 	candidate               int   // any field that describes a candidate
+	sender                  int   // the candidate's number
 	data                    int   // a []byte, such as a snapshot
 	entries                 int   // a slice of structs that have a term
 	entryTerm, entryCommand int   // positions within such a struct
@@ -90,7 +92,7 @@ func layoutOf(t reflect.Type) *layout {
 		prevIndex: number(prevIndexName), prevTerm: number(prevTermName), commit: number(commitName),
 		snapIndex: number(snapIndexName), snapTerm: number(snapTermName), preVote: findField(t, preVoteName, isBool),
 		granted: -1, success: -1, entries: -1, entryTerm: -1, entryCommand: -1, slice: -1,
-		candidate: number(candidateName), data: findField(t, namePattern{}, isBytes),
+		candidate: number(candidateName), sender: number(senderName), data: findField(t, namePattern{}, isBytes),
 		isReply: findField(t, replyFlagName, isBool) >= 0,
 	}
 	if f, ok := t.FieldByName("Term"); ok && len(f.Index) == 1 && isInt(f.Type) { // rather than an earlier PTerm

@@ -172,6 +172,7 @@ func (k *knowledge) merge(other knowledge) {
 // A call is an RPC in flight.
 type call struct {
 	request
+	method                         string
 	from, to                       int
 	fromIncarnation, toIncarnation int
 	sentAt, deliveredAt            time.Duration

@@ -52,8 +52,9 @@ func (o *Observer) RPC(e labrpc.Event) {
 func (o *Observer) newCall(e labrpc.Event, incarnation int, s, to *server, code stack) *call {
 	c := &call{
 		request: readRequest(e.Method, e.Args), from: s.id, to: to.id, fromIncarnation: incarnation, sentAt: o.now,
-		carries: s.outgoingKnowledge(), stack: code,
+		carries: s.outgoingKnowledge(), stack: code, method: e.Method,
 	}
+	o.hadTerm[c.kind] = o.hadTerm[c.kind] || c.term != 0
 	o.events.shift(&c.request)
 	if c.opaque {
 		o.refute(assumeIndexes)

@@ -132,12 +132,16 @@ type recordingBuilder struct {
 	// isStartOutOfStep is set if the indexes that Start returned do not grow as the log does.
 	isStartOutOfStep bool
 
-	// Only a recording shows these two diagnoses: the holder of a lock, and a call of Submit that does not return.
-	lock, submit *Finding
+	// Only a recording shows these diagnoses: the holder of a lock, a timeout in the wrong unit, and a call of Submit
+	// that does not return.
+	lock, timeout, submit *Finding
 
 	sites     map[*record.Site]int
 	variables map[*record.Variable]int
 }
+
+// ownDiagnosis returns the diagnosis that only the recording shows, or nil.
+func (b *recordingBuilder) ownDiagnosis() *Finding { return cmp.Or(b.lock, b.timeout, b.submit) }
 
 // recordedTimeline is like inferTimeline, but shows the diagnosis. It returns nil without a recording.
 func (c *cluster) recordedTimeline(events []event, limit int) (t *Timeline) {
@@ -154,7 +158,7 @@ func (c *cluster) recordedTimeline(events []event, limit int) (t *Timeline) {
 			b.explain()
 		}
 		var f *Finding
-		isViolation := b.lock == nil && c.diagnosis != nil && c.diagnosis.Rule != ""
+		isViolation := b.ownDiagnosis() == nil && c.diagnosis != nil && c.diagnosis.Rule != ""
 		if isViolation && len(events) == len(c.events.ring) {
 			f = c.diagnosis
 		}

@@ -70,6 +70,7 @@ func (b *recordingBuilder) explain() {
 	case len(blocked) > 0 && outweighs(blocked[0], d):
 		b.explainLock(blocked[0])
 		blocked = blocked[1:]
+	case b.explainTimeout():
 	case d == nil:
 		if !b.explainSubmit() {
 			q.answer(lastResult)

@@ -17,7 +17,7 @@ type query func(*chainBuilder)
 func queriesOf(rule Rule) []query {
 	switch rule {
 	case DoubleVote:
-		return []query{accepted(voteVar), lastWrite(voteVar)}
+		return []query{unnamedCandidate, accepted(voteVar), lastWrite(voteVar)}
 	case OldTermVote, OldAppendAccepted:
 		return []query{accepted(termVar), lastWrite(termVar)}
 	case StaleLogVote, LogNotChecked:

@@ -25,12 +25,38 @@ func tookOffice(q *chainBuilder) {
 	case started:
 		resultOf("Start")(q)
 	case sent:
+		q.addLateReadOfTerm()
 		q.addGuard(q.event.mark.Message.Execution(), q.officeVar())
 		sendingLoop(q)
 	default:
 		resultOf("GetState")(q)
 	}
 	q.addWrite(term)
+}
+
+// addLateReadOfTerm adds the line that read the term of the event's request, if the server had checked its role, and
+// has then stepped down before that read.
+func (q *chainBuilder) addLateReadOfTerm() {
+	read := fieldOf(q.event, termField).Value()
+	for read != nil && (read.Variable == nil || read.IsWrite()) {
+		read = read.Source().Value()
+	}
+	if read == nil || read.Variable.Name != q.roles[termVar] {
+		return
+	}
+	e := read.Ref.Execution()
+	guards := guardsOf(q.event.mark.Message.Execution())
+	check := slices.IndexFunc(guards, func(g *record.Execution) bool { return q.dependsOn(g.Result(0), q.officeVar()) })
+	if e == nil || check < 0 {
+		return
+	}
+	state, term := q.valueAt(q.event.server, q.officeVar(), e.Seq), read.Variable.Before(e.Seq)
+	if state != nil && term != nil && guards[check].Seq < min(state.Seq, term.Seq) {
+		q.addCause(e.Line, fmt.Sprintf("read `%s` after the server had stepped down: check the role again after "+
+			"taking the lock", read.Text))
+		q.chain[len(q.chain)-1].Code.Line = read.Line // a literal can span several lines
+		q.addWrite(state)
+	}
 }
 
 // tookOfficeThen is tookOffice for a stall, which has gone on after the event.

@@ -10,6 +10,9 @@
 // when it is needed. declared.txt begins with all the structs of Figures 2 and 13, so that the steps of a part also
 // compile in other orders.
 //
+// beginner.txt has no steps. It is a whole part A in a beginner's style, in which slips_test.go makes one mistake at a
+// time.
+//
 // To see the reports:
 //
 //	TABRAFT_TIERS=lab,nightly go test ./raft/lab/internal/unfinished -v -run 'EveryStep.*/growing-B2'

@@ -1,4 +1,5 @@
-// Variables that let package engine delay and count goroutines. The hooks are in 6-delays.patch and 8-work.patch.
+// Variables that let package engine delay and count goroutines, and count their short waits. The hooks are in
+// 6-delays.patch, 8-work.patch and 10-short-waits.patch.
 
 package runtime
 
@@ -9,6 +10,9 @@ var onGo func(pc uintptr, function string, body func()) func()
 
 //go:linkname onLock tabraft.onLock
 var onLock func(pc uintptr, function string)
+
+//go:linkname onShortWait tabraft.onShortWait
+var onShortWait func(pc uintptr, function string, ns int64)
 
 //go:linkname bubbleGoroutines tabraft.bubbleGoroutines
 var bubbleGoroutines int64
@@ -37,5 +41,17 @@ func beforeGo(pc uintptr, fn *funcval) *funcval {
 func beforeLock(pc uintptr) {
 	if hook := onLock; hook != nil && maySleep() {
 		hook(pc, funcname(findfunc(pc)))
+	}
+}
+
+// shortWait is rules.ShortDuration, in nanoseconds.
+const shortWait = 10_000
+
+// beforeWait runs before the sleep or the timer at pc.
+//
+//go:linkname beforeWait time.runtime_beforeWait
+func beforeWait(pc uintptr, ns int64) {
+	if hook := onShortWait; 0 < ns && ns < shortWait && hook != nil && maySleep() {
+		hook(pc, funcname(findfunc(pc)), ns)
 	}
 }
