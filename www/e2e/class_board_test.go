@@ -141,6 +141,84 @@ func TestTwoSectionsShareAComputer(t *testing.T) {
 	waitRows(t, monday, "Ann Lesson 1 0 of")
 }
 
+// A stranger, Eve, Finn and Gus use one computer, the last two while the teacher's page is closed.
+func TestWorkWithoutAnOwnerIsCreditedOnlyIfClaimed(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	s := startServer(t)
+	desk, computer := startBrowser(t, browserOptions{}), startBrowser(t, browserOptions{})
+	teacher, link := desk.openClass(s.url)
+	code := teacher.find(".letters").wantText(" ")
+	finishLesson := func(page *tab) {
+		page.front()
+		stageHas(t, page, "a first leader", stageLeads)
+		page.eval(firstLesson, nil)
+		page.find("a.next").wantVisible()
+	}
+	typeCode := func() *tab {
+		page := computer.open(s.url + "join/")
+		page.field("Code").fill(code + kb.Enter)
+		return page
+	}
+	waitOutOfClass := func(page *tab) {
+		waitTrue(t, page, "the page without the class", loadTimeout, `!document.querySelector("script[src*=student]")`)
+	}
+	const question = ".class-identity"
+
+	stranger := computer.open(s.url + "learn/")
+	finishLesson(stranger)
+	stranger.close()
+	eve := typeCode()
+	eve.find(question).wantText("does not know who did lesson 1")
+	wantReadable(t, eve, "class, work without an owner")
+	eve.find(question).button("Start afresh").click()
+	enterName(eve, "Eve")
+	waitRows(t, teacher, "Eve Lesson 1 0 of")
+	eve.close()
+	teacher.close()
+
+	finn := computer.open(link)
+	finn.find(question).button("I am someone else").click()
+	finn.press(kb.Escape)
+	finn.find(question).wantText("Are you Eve?")
+	finn.find(question).button("Do not join").click()
+	waitOutOfClass(finn)
+	finishLesson(finn)
+	finn.close()
+
+	eve = typeCode()
+	eve.find(question).button("Continue as Eve").click()
+	eve.find(question).button("It is not mine").click()
+	eve.find("class-status").wantText("teacher away")
+	eve.find("class-status > button").named("Eve").click()
+	eve.find("class-status").button("Leave the class").click()
+	waitOutOfClass(eve)
+	finishLesson(eve) // this is Gus already
+	eve.close()
+
+	gus := typeCode()
+	gus.find(question).button("I am someone else").click()
+	gus.find(question).button("Start afresh").click()
+	gus.find(question).button("It is mine").click()
+	enterName(gus, "Gus")
+	waitRows(t, desk.open(s.url+"class/"), "Eve Away 0 of", "Gus Lesson 1 · finished 1 of")
+}
+
+func TestWorkInATabFromBeforeJoiningCounts(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	s, computer := startServer(t), startBrowser(t, browserOptions{})
+	teacher, link := startBrowser(t, browserOptions{}).openClass(s.url)
+	older := computer.open(s.url + "learn/")
+	stageHas(t, older, "a first leader", stageLeads)
+	joined := enterName(computer.open(link), "Ann")
+	waitRows(t, teacher, "Ann")
+	joined.close()
+	older.front()
+	older.eval(firstLesson, nil)
+	waitRows(t, teacher, "Ann Lesson 1 · finished 1 of")
+}
+
 // failingClass is JavaScript that stores a class of 30 students, 20 of whom have a failure. Its argument is the number
 // of different failures.
 const failingClass = `((kinds) => {

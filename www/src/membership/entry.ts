@@ -4,6 +4,7 @@
 import { h } from "../ui/dom";
 import { linkFields } from "../ui/link";
 import { remembered, rememberedAs } from "../platform/web-storage";
+import { freshStart } from "../ui/progress";
 import type { Membership } from "./state";
 import { metaElements } from "../platform/meta";
 
@@ -25,15 +26,32 @@ function isInvited(): boolean {
   return linkFields(location.hash).has("class");
 }
 
-/** Loads the class script and its style sheet, if this browser has joined a class. */
+/** Loads the class script and its style sheet, now or when another tab has joined a class. */
 export function loadClassScript(): void {
   addEventListener("hashchange", () => {
     if (isInvited()) location.reload();
   }); // a link that was pasted into an open page
   const [part] = metaElements("tabraft-class");
-  if (part && inClass())
+  if (!part) return;
+  const load = () =>
     document.head.append(
       h("link", { rel: "stylesheet", href: part.dataset["sheet"]! }),
       h("script", { src: part.content }),
     );
+  if (inClass()) return load();
+  const loadedAfter = freshStart().at;
+  const waiting = new AbortController();
+  const follow = () => {
+    const { secret, previous } = membership();
+    if (!secret || previous) return;
+    waiting.abort();
+    if (freshStart().at === loadedAfter) load();
+    else reloadWithoutFragment();
+  };
+  for (const event of ["storage", "pageshow"]) addEventListener(event, follow, { signal: waiting.signal });
+}
+
+/** The page and the fragment of its address may have the previous student's work. */
+export function reloadWithoutFragment(): void {
+  location.replace(location.pathname + location.search);
 }

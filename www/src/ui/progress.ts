@@ -56,6 +56,7 @@ const keys = {
   place: "tabraft.place",
   quizResult: "tabraft.exam.result",
   failure: "tabraft.failure",
+  code: "tabraft.code",
 };
 /** The localStorage key of the latest FreshStart. */
 const freshStartKey = "tabraft.afresh";
@@ -126,6 +127,15 @@ export function serviceGaps(): ServiceGaps {
   return rememberedAs<ServiceGaps>(keys.lab, {});
 }
 
+/** Records a checksum of what the user has written in the lab, or 0 if that is nothing. */
+export function noteCodeChecksum(checksum: number): void {
+  if (checksum !== codeChecksum()) remember(keys.code, String(checksum));
+}
+
+export function codeChecksum(): number {
+  return Number(remembered(keys.code)) || 0;
+}
+
 /** Records progress in a lesson. Absent fields are unchanged. */
 export function noteLesson(number: number, change: LessonProgress): void {
   const all = lessonProgress();
@@ -159,7 +169,11 @@ export function forgetQuizResult(): void {
 /** Forgets the guesses. Unlike progress, they never pass to the next student at a computer. */
 export function forgetGuesses(): void {
   const lessons = Object.entries(lessonProgress()).map(([number, its]) => [number, { ...its, guess: undefined }]);
-  remember(keys.lessons, JSON.stringify(Object.fromEntries(lessons)));
+  replaceLessons(Object.fromEntries(lessons) as Record<number, LessonProgress>);
+}
+
+export function replaceLessons(lessons: Record<number, LessonProgress>): void {
+  remember(keys.lessons, JSON.stringify(lessons));
 }
 
 /** A new student's start at a computer that somebody else has used. */
@@ -174,10 +188,20 @@ export function freshStart(): FreshStart {
   return { at: 0, codeOf: "", ...rememberedAs(freshStartKey, {}) };
 }
 
-/** Forgets the progress of a previous student. Only the lab can replace the code, which it does when it next runs. */
-export function startAfresh(previous: string): void {
-  remember(freshStartKey, JSON.stringify({ at: Date.now(), codeOf: freshStart().codeOf || previous }));
-  for (const key of Object.values(keys)) forget(key);
+/** Forgets the progress of a previous student. `codeOf` is as for dropProgress. */
+export function startAfresh(codeOf: string): void {
+  dropProgress({}, codeOf);
+  for (const key of [keys.bugs, keys.place, keys.quizResult]) forget(key);
+}
+
+/**
+ * Goes back to some progress in the lessons. The lab's progress is forgotten too, unless `codeOf`, the author of its
+ * code, is "". Only the lab can replace the code, which it does when it next runs.
+ */
+export function dropProgress(lessons: Record<number, LessonProgress>, codeOf: string): void {
+  remember(freshStartKey, JSON.stringify({ at: Date.now(), codeOf: freshStart().codeOf || codeOf }));
+  replaceLessons(lessons);
+  if (codeOf) for (const key of [keys.lab, keys.failure, keys.code]) forget(key);
 }
 
 export function noteCodeSetAside(): void {

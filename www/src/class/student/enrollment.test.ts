@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 
 import { remember, remembered } from "../../platform/web-storage";
-import { freshStart, noteQuizResult, noteLab, noteLesson, progress } from "../../ui/progress";
+import { freshStart, noteCodeChecksum, noteQuizResult, noteLab, noteLesson, progress } from "../../ui/progress";
 import { codeOf, keysOf, readKey } from "../net/crypto";
 import { arrivalIn, identify, joinClass, leaveClass, memberOf } from "./enrollment";
+import { unownedWork } from "./ownership";
 import { classKey } from "../../membership/entry";
 
 const teacher = keysOf().publicKey;
@@ -184,4 +185,24 @@ test("a link that somebody opens without joining replaces nobody, and passes to 
   joinClass(teacher);
   identify(code, same);
   assert.equal(secretIn(code), ana);
+});
+
+test("code that was edited after a student left stays only if she claims it, although no gap was checked", () => {
+  for (const [checksum, claims] of [true, false].entries()) {
+    leaveClass(code);
+    noteCodeChecksum(checksum + 1);
+    joinClass(teacher, readKey(ana));
+    assert.deepEqual([previousStudent(code), unownedWork(true).code, unownedWork(false).code], ["Ana", true, false]);
+    identify(code, { isStudent: true, claims });
+    const { lessons, gaps } = progress();
+    assert.deepEqual([lessons, gaps, freshStart().codeOf], claims ? [[1], [1], ""] : [[1], [], "an unknown user"]);
+  }
+});
+
+test("a guess without an owner counts for nobody", () => {
+  leaveClass(code);
+  for (const lesson of [1, 2]) noteLesson(lesson, { guess: 0 });
+  joinClass(teacher);
+  identify(code, same);
+  assert.deepEqual(progress().guesses, { 1: 2 });
 });

@@ -5,19 +5,21 @@
 //
 // A browser has a Membership for each class, but only one set of work: progress, code and a paper. That belongs to its
 // last user, who may have been in another class. So the browser counts its users, and a Membership has the number of
-// its student. The work is that student's only while no further user has been counted.
+// its student. The work is that student's only while no further user has been counted. ownership.ts tells
+// it from the work that was done while the browser did not know who was there.
 
 import { remember, remembered, rememberedAs } from "../../platform/web-storage";
 import { toLink } from "../../ui/bytes";
-import { forgetGuesses, progress, startAfresh } from "../../ui/progress";
+import { forgetGuesses, progress } from "../../ui/progress";
 import { codeOf, idOf, keysOf, readKey } from "../net/crypto";
 import { classKey } from "../../membership/entry";
 import { getValue, put } from "../model/facts";
-import { Member, newMembership } from "../model/member";
+import { Member, newMembership, progressValues } from "../model/member";
 import { forgetPaper } from "../../membership/paper";
 import { readQuiz } from "../../membership/quiz";
 import { readResult } from "../../membership/result";
 import type { Earlier, Membership } from "../../membership/state";
+import { handOver, hasUnownedWork, recordOwner } from "./ownership";
 
 /** The localStorage key of the name of the student who left last, for when the next one joins another class. */
 const leaverKey = `${classKey}.left`;
@@ -42,17 +44,39 @@ export function memberOf(code: string): Member {
   return new Member(storage, () => Date.now());
 }
 
+/**
+ * Notes that somebody has typed a code. Returns the teacher's public key, if this browser has it. Otherwise the browser
+ * leaves its class, because the person may be another student, who goes on working while the teacher is away.
+ */
+export function typeCode(code: string): Uint8Array | undefined {
+  const key = readKey(read(code).key);
+  const current = remembered(classKey);
+  if (!key && current) leaveClass(current);
+  return key;
+}
+
 /** Joins the class of the teacher with a public key. `secret` is the student's key, from another of their devices. */
 export function joinClass(teacher: Uint8Array, secret?: Uint8Array): void {
+  endVisit();
   const code = codeOf(teacher);
   const stored = read(code);
   const previous = lastUser() || nameOf(stored);
   const given = secret ? toLink(secret) : "";
   const linked = given === stored.secret ? "" : given;
   const arrival: Stored = { ...stored, key: toLink(teacher), previous, linked, followed: 0 };
-  write(code, previous ? arrival : membershipFor(arrival, given));
+  write(code, arrival);
   remember(classKey, code);
-  if (given === stored.secret && hasOwnWork(arrival)) identify(code, { isStudent: true });
+  if (hasUnownedWork()) return;
+  if (!previous) identify(code, { isStudent: false });
+  else if (given === stored.secret && hasOwnWork(arrival)) identify(code, { isStudent: true });
+}
+
+/** Gives the work so far to the student who is known to be at the computer, if any. No tab need have reported it. */
+function endVisit(): void {
+  const member = memberOf(remembered(classKey) ?? "");
+  if (!member.membership) return;
+  member.recordProgress(progressValues(progress()));
+  recordOwner();
 }
 
 /** Returns the name of the student who was in any class last, or "". */
@@ -69,13 +93,14 @@ function hasOwnWork(stored: Stored): boolean {
 }
 
 export function leaveClass(code: string): void {
+  endVisit();
   const previous = lastUser();
   write(code, { ...read(code), previous, followed: 0 });
   remember(leaverKey, previous);
   remember(classKey, "");
 }
 
-/** What is known when somebody arrives at a browser that a student has used. */
+/** What is known when somebody arrives at a browser that has been used. Both names are "" if no student has used it. */
 export interface Arrival {
   /** The name of the student who is most likely to have arrived. */
   student: string;
@@ -88,8 +113,8 @@ export interface Arrival {
 /** Returns undefined once it is known who is at the computer. */
 export function arrivalIn(code: string): Arrival | undefined {
   const stored = read(code);
-  const { previous: lastUser, secret, linked } = stored;
-  if (!lastUser) return undefined;
+  const { previous: lastUser, key, secret, linked } = stored;
+  if (!lastUser) return key && !secret ? { student: "", lastUser: "", isLastUser: false } : undefined;
   if (!secret || linked || hasOwnWork(stored)) return { student: lastUser, lastUser, isLastUser: true };
   return { student: nameOf(stored), lastUser, isLastUser: false };
 }
@@ -100,18 +125,26 @@ export interface Answer {
   isStudent: boolean;
   /** Whether the work of another student is set aside. Otherwise they take over the progress and the code. */
   startsAfresh?: boolean;
+  /** Whether the work that has no owner is theirs. */
+  claims?: boolean;
+}
+
+/** Reports whether the last user's work stays in the browser. */
+export function keepsOwnedWork({ isLastUser }: Arrival, { isStudent, startsAfresh }: Answer): boolean {
+  return (isStudent && isLastUser) || !startsAfresh;
 }
 
 /** Completes joining a class in which there is an Arrival. */
-export function identify(code: string, { isStudent, startsAfresh }: Answer): void {
+export function identify(code: string, answer: Answer): void {
   const arrival = arrivalIn(code);
   if (!arrival) return; // another tab has answered
   const { previous, linked = "", ...stored } = read(code);
-  if (!isStudent || !arrival.isLastUser) {
+  const { isStudent, claims = false } = answer;
+  handOver(arrival.lastUser, keepsOwnedWork(arrival, answer), claims);
+  if (arrival.lastUser && !(isStudent && arrival.isLastUser)) {
     remember(userKey, String(userNumber() + 1));
     forgetGuesses();
     forgetPaper();
-    if (startsAfresh) startAfresh(arrival.lastUser);
   } else if (hasPaperOfAnotherClass(stored)) {
     forgetPaper();
   }

@@ -1,5 +1,5 @@
 // /join/ is for students who cannot scan the QR code. They type the class code, and the teacher's page replies with the
-// public key that the QR code would have contained.
+// public key that the QR code would have contained. A browser that has that key already does not need the teacher.
 
 import { toLink } from "../../ui/bytes";
 import { h, say, set } from "../../ui/dom";
@@ -9,6 +9,7 @@ import { applyTheme } from "../../ui/theme";
 import { newIncarnation } from "../net/peer";
 import { codeOf, formatCode, roomOf, readCode } from "../net/crypto";
 import { Signaling } from "../net/signaling";
+import { typeCode } from "./enrollment";
 
 /** How long to wait for the teacher's page before showing advice, in milliseconds. */
 const replyTimeout = 5000;
@@ -52,8 +53,15 @@ form.addEventListener("submit", (event) => {
   else findClass(code);
 });
 
-/** Requests the teacher's public key, and then opens the first lesson. */
+/** Opens the link to the class of the teacher with a public key, which leads to the first lesson. */
+function openClass(key: Uint8Array): void {
+  location.assign(at(`learn/#class=${toLink(key)}`));
+}
+
+/** Opens a class, after requesting the teacher's public key if necessary. */
 function findClass(code: string): void {
+  const known = typeCode(code);
+  if (known) return openClass(known);
   const { token, teacher } = roomOf(code),
     me = newIncarnation();
   const ask = () => signaling!.send(teacher, () => new Uint8Array(1));
@@ -66,7 +74,8 @@ function findClass(code: string): void {
     say(
       status,
       `No class with the code ${formatCode(code)} was found. Check the code. ` +
-        "If it is correct, you will join as soon as your teacher's page is open.",
+        "If it is correct, you will join as soon as your teacher's page is open. " +
+        "Until then this browser is in no class, and you can claim your work when you join.",
     );
   }, replyTimeout);
   signaling = new Signaling(
@@ -79,7 +88,7 @@ function findClass(code: string): void {
       left: () => undefined,
       lost: () => undefined,
       signal: (_, key) => {
-        if (codeOf(key) === code) location.assign(at(`learn/#class=${toLink(key)}`));
+        if (codeOf(key) === code) openClass(key);
       },
     },
   );

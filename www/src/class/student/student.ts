@@ -2,7 +2,7 @@
 // follows the teacher's commands.
 
 import { toLink } from "../../ui/bytes";
-import { classKey } from "../../membership/entry";
+import { classKey, reloadWithoutFragment } from "../../membership/entry";
 import type { Client } from "../../client/client";
 import type { EditorElement } from "../../coursework/editor-element";
 import { collectPaper, hasBegunQuiz, hasUnsentAnswers } from "../../membership/paper";
@@ -75,11 +75,6 @@ function enter(code: string): void {
   addEventListener("storage", () => {
     if (!arrivalIn(code) || remembered(classKey) !== code) followOtherTab();
   });
-}
-
-/** The page and the fragment of its address may have the previous student's work. */
-function reloadWithoutFragment(): void {
-  location.replace(location.pathname + location.search);
 }
 
 /** Reloads the page, after another tab has joined or left a class. */

@@ -14,6 +14,7 @@
 //   student/
 //     student.ts      connects a member to any page of the site, where class-status.ts shows it
 //     enrollment.ts   joining and leaving, also on a shared computer; join.ts is the page /join/
+//     ownership.ts    whose work a browser has
 //   teacher/
 //     classroom.ts    the teacher's connection; storage.ts saves the class
 //     activities.ts   what the whole class does, including polls and quizzes; cluster.ts forms a cluster of all phones

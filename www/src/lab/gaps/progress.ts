@@ -1,17 +1,27 @@
 // Records the student's progress in the lab for the "My progress" dialog and for a class.
 
-import { type Failure, freshStart, noteFailure, noteLab, noteWork, progress } from "../../ui/progress";
+import {
+  type Failure,
+  freshStart,
+  noteCodeChecksum,
+  noteFailure,
+  noteLab,
+  noteWork,
+  progress,
+} from "../../ui/progress";
 import type { Model } from "../model";
 import { sentences } from "../results/verdict";
 import type { Runs } from "../run/runs";
 import type { TestRuns } from "../run/test-runs";
 import type { Gap, Gaps } from "./gaps";
 import { sharded } from "../../coursework/services";
+import { checksumOf } from "../workspace/work";
 
 const doesNotCompile = "The code does not compile";
 
 /** Call it once the stored work has been loaded, because loading passes through gaps where the student is not. */
 export function recordProgress(model: Model): void {
+  recordCode(model);
   recordCounts(model);
   recordPlace(model);
   recordFailures(model);
@@ -20,6 +30,19 @@ export function recordProgress(model: Model): void {
 /** Reports whether the page still has the code of a student who has left the computer. */
 function isPreviousStudents({ files }: Model): boolean {
   return !files.readOnly && freshStart().codeOf !== "";
+}
+
+/** An answer that is not checked yet is work too, so a class must know whether the code has changed. */
+function recordCode(model: Model): void {
+  const { files, gaps } = model;
+  const given = [...gaps.lab.starts, ...Object.values(gaps.lab.services)].flatMap((start) => start.files);
+  const record = () => {
+    if (files.readOnly || isPreviousStudents(model)) return;
+    const written = files.list.filter(({ name, text }) => !given.some((one) => one.name === name && one.text === text));
+    noteCodeChecksum(written.length > 0 ? checksumOf(written) : 0);
+  };
+  files.settled.on(record);
+  record();
 }
 
 function recordCounts(model: Model): void {

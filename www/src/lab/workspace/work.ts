@@ -56,6 +56,14 @@ export function readGaps(list: string): number[] {
   return list.match(/\d+/g)?.map(Number) ?? [];
 }
 
+/** Returns the FNV-1a hash of some files. */
+export function checksumOf(files: readonly SourceFile[]): number {
+  const text = writeArchive(files);
+  let hash = 0x811c9dc5;
+  for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
+  return hash;
+}
+
 /** Compresses files for a link's fragment. */
 export async function pack(files: readonly SourceFile[]): Promise<string> {
   return toLink(await deflate(writeArchive(files)));

@@ -163,7 +163,7 @@ export class Device {
     const arrival = arrivalIn(code);
     if (arrival) {
       const { name, startsAfresh } = this.user;
-      identify(code, { isStudent: arrival.student === name, startsAfresh });
+      identify(code, { isStudent: arrival.student === name, startsAfresh, claims: !startsAfresh });
       return this.open(this.place);
     }
     const member = memberOf(code);
