@@ -5,7 +5,7 @@
 // and workspace/ stores the files. bugs/, exam/, report/ and room/ are separate pages.
 
 import { inClass } from "../membership/entry";
-import { newPaper, readQuestions, storePaper } from "../membership/paper";
+import { ownPaper, readQuestions, storePaper } from "../membership/paper";
 import { loadScript, loadText } from "../platform/program";
 import { button, h } from "../ui/dom";
 import { linkFields } from "../ui/link";
@@ -33,8 +33,7 @@ import { readGaps, writeArchive } from "./workspace/work";
 import type { Lab } from "../coursework/protocol";
 import { metaElements, metaUrl } from "../platform/meta";
 
-/** An exam about the student's own Raft needs at least this many questions, generated within the timeout. */
-const minOwnQuestions = 6;
+/** An exam about the student's own Raft must be generated within this many milliseconds. */
 const examTimeout = 60_000;
 
 /** A classroom computer with at most this many cores runs one test at a time, because parallel tests need 1.5 GB. */
@@ -153,10 +152,10 @@ async function makeExam(builds: Builds, workspace: Workspace): Promise<void> {
   workspace.say("Running your Raft to generate questions…");
   const program = await builds.program(),
     seed = 1 + Math.floor(Math.random() * 1e6);
-  const own = readQuestions(await program?.exam(seed, AbortSignal.timeout(examTimeout)).catch(() => []));
-  if (own.length >= minOwnQuestions) storePaper(newPaper(own, true));
+  const paper = ownPaper(readQuestions(await program?.exam(seed, AbortSignal.timeout(examTimeout)).catch(() => [])));
+  if (paper) storePaper(paper);
   history.replaceState(null, "", "#"); // so that Back leads to the lab
-  location.assign(at(`lab/exam/${own.length >= minOwnQuestions ? "" : "#new"}`));
+  location.assign(at(`lab/exam/${paper ? "" : "#new"}`));
 }
 
 /** Runs the open folder, which has the student's Raft or a service on it, in browser tabs. */

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { remember } from "../platform/web-storage";
-import { readQuestions, resultOf, storedPaper } from "./paper";
+import { ownPaper, readQuestions, resultOf, storedPaper } from "./paper";
 import type { Question } from "./question-json";
 import { readQuiz } from "./quiz";
-import { readResult } from "./result";
+import { meanOf, readResult } from "./result";
 
 const timeline = { servers: [], events: [], end: 0 };
 const question = (kind: string, text: string): Question => ({
@@ -49,4 +49,24 @@ test("a quiz that an earlier version has begun is marked by its own key, also fo
     "two leaders": true,
     "line that sends": false,
   });
+});
+
+test("in a quiz, a paper about a student's own Raft has eight questions, or is not used", () => {
+  const common = [..."abcdefgh"].map((kind) => question(kind, "?"));
+  const ofCode = { ...question("heartbeat interval", "?"), own: true };
+  const lengths = () => [8, 7, 4].map((n) => ownPaper([...common.slice(0, n), ofCode])?.questions.length);
+  assert.deepEqual(lengths(), [9, 8, undefined]);
+  remember("tabraft.class", "CODE");
+  remember("tabraft.class.CODE", JSON.stringify({ exam: JSON.stringify({ at: 5, ends: 8e15, ended: false }) }));
+  assert.deepEqual(lengths(), [8, undefined, undefined]);
+});
+
+test("the mean of stored papers of different lengths is that of their shares", () => {
+  const results = (...papers: string[]) =>
+    papers.map((marks) => ({
+      test: "5",
+      done: true,
+      right: Object.fromEntries([...marks].map((m, i) => [i, m === "+"])),
+    }));
+  assert.deepEqual([meanOf(results("++", "+-")), meanOf(results("++", "++--"))], ["1.5", "75%"]);
 });

@@ -28,6 +28,10 @@ export interface Paper {
 const key = "tabraft.exam";
 const maxChoices = 8;
 const maxQuestions = 20;
+/** The number of questions in a quiz: one of each kind that the reference Raft is asked about. */
+const quizLength = 8;
+/** Practice on the student's own Raft needs at least this many questions. */
+const minOwnQuestions = 6;
 
 /** Validates questions from a student's program, which is untrusted. */
 export function readQuestions(given: unknown, most = maxQuestions): Question[] {
@@ -61,6 +65,16 @@ export function newPaper(questions: Question[], own: boolean): Paper {
     done: false,
     id: crypto.getRandomValues(new Uint32Array(1))[0]!,
   };
+}
+
+/**
+ * Returns a new paper about the student's own Raft, or undefined if there are too few questions. All papers of a quiz
+ * have the same kinds, so that they compare.
+ */
+export function ownPaper(questions: Question[]): Paper | undefined {
+  if (!liveQuiz()) return questions.length >= minOwnQuestions ? newPaper(questions, true) : undefined;
+  const common = questions.filter(({ own }) => !own);
+  return common.length === quizLength ? newPaper(common, true) : undefined;
 }
 
 export function storedPaper(): Paper | undefined {

@@ -4,7 +4,7 @@
 // A record is the JSON of the Result that counts, with the other papers added as `others`. A plain Result is a record,
 // too.
 
-import { countAnswers, countCorrect, readResult, type Result } from "./result";
+import { countAnswers, readResult, shareCorrect, type Result } from "./result";
 import type { Fact } from "./state";
 
 /** A paper as it was at one time. */
@@ -29,9 +29,9 @@ export function papersOf(...records: Fact[]): Version[] {
   return versions.filter(isLatest).sort(bestFirst);
 }
 
-/** Orders papers by their marks. With the same mark, a submitted paper comes first, and then a fuller one. */
+/** Orders papers by their shares of correct answers. In a tie, a submitted paper comes first, and then a fuller one. */
 export function bestFirst(a: Result, b: Result): number {
-  return countCorrect(b) - countCorrect(a) || Number(b.done) - Number(a.done) || countAnswers(b) - countAnswers(a);
+  return shareCorrect(b) - shareCorrect(a) || Number(b.done) - Number(a.done) || countAnswers(b) - countAnswers(a);
 }
 
 /** A paper never loses an answer, so a fuller version is a later one, whatever the clock has said. */

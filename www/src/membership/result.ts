@@ -35,8 +35,21 @@ export function countCorrect({ right }: Result): number {
   return Object.values(right).filter((is) => is).length;
 }
 
+/** Returns the share of correct answers, from 0 to 1. Earlier releases have stored papers of several lengths. */
+export function shareCorrect(result: Result): number {
+  return countCorrect(result) / Math.max(1, Object.keys(result.right).length);
+}
+
 export function countAnswers({ right, open = [] }: Result): number {
   return Object.keys(right).filter((kind) => !open.includes(kind)).length;
+}
+
+/** Returns the mean of some marks: "5.5", or "69%" if the papers differ in length. */
+export function meanOf(results: readonly Result[]): string {
+  const mean = (value: (result: Result) => number) =>
+    results.reduce((sum, one) => sum + value(one), 0) / results.length;
+  const lengths = new Set(results.map(({ right }) => Object.keys(right).length));
+  return lengths.size === 1 ? mean(countCorrect).toFixed(1) : `${Math.round(100 * mean(shareCorrect))}%`;
 }
 
 /** Returns the mark: "7 of 8". */

@@ -15,7 +15,7 @@ const noon = 1.8e12;
  */
 function paper(written: string, at: number): Facts {
   const [, id, text] = /^(\d?)(.*)/.exec(written) as unknown as [string, string, string];
-  const kinds = [..."abcd"];
+  const kinds = [..."abcde"].slice(0, text.replace("!", "").length);
   const right = Object.fromEntries(kinds.map((kind, i) => [kind, text[i] === "+"]));
   const open = kinds.filter((_, i) => text[i] === ".");
   const result = { test: "1", done: text.endsWith("!"), right, open, ...(id && { paper: Number(id) }) };
@@ -41,6 +41,7 @@ for (const [claim, history, marks] of [
   ["handing in a worse paper lowers no mark", "1++.. 2---. 2---.!", "2 of 4, 0 of 4"],
   ["an emptier hand-in does not displace the best paper", "1++.. 2---- 3+...!", "2 of 4, 1 of 4, 0 of 4"],
   ["nor does a full one that follows it", "1+++. 2+...! 3----!", "3 of 4, 1 of 4, 0 of 4"],
+  ["of papers of different lengths, the better share counts", "1++++! 2++++-!", "4 of 4, 4 of 5"],
 ] as const) {
   test(`${claim}, in any order of arrival`, () => {
     const papers = history.split(" ").map((text, i) => paper(text, noon + i));

@@ -3,9 +3,10 @@
 import { drawOnce, h, say } from "../../ui/dom";
 import { count } from "../../ui/labels";
 import { ownValue } from "../../ui/own";
+import { meanOf } from "../../membership/result";
 import { quizTotals, submissions } from "../model/board";
 import type { Activities } from "./activities";
-import { countCorrect, markOf, quizTime, type CountedResult, type Result } from "../model/marks";
+import { markOf, quizTime, type CountedResult, type Result } from "../model/marks";
 
 const unsubmittedNote =
   "A paper that is not submitted counts with the answers that have arrived. " +
@@ -59,9 +60,9 @@ export class QuizPanel {
 }
 
 function rows(taken: readonly { name: string; result: CountedResult }[], running: boolean): HTMLElement[] {
-  const totals = quizTotals(taken.map(({ result }) => result));
+  const results = taken.map(({ result }) => result);
+  const totals = quizTotals(results);
   const kinds = totals.map(({ text }) => text);
-  const mean = taken.reduce((sum, { result }) => sum + countCorrect(result), 0) / taken.length;
   const mark = ({ right, open }: Result, kind: string) => {
     const is = open?.includes(kind) ? undefined : ownValue(right, kind);
     return h("td", { "data-right": is === undefined ? "" : String(is) }, is === undefined ? "–" : is ? "✓" : "✗");
@@ -81,7 +82,7 @@ function rows(taken: readonly { name: string; result: CountedResult }[], running
         "tr",
         { class: "totals" },
         h("th", { scope: "row" }, "All students"),
-        h("td", {}, `mean ${mean.toFixed(1)}`),
+        h("td", {}, `mean ${meanOf(results)}`),
         ...totals.map(({ done, of }) => h("td", {}, `${done} of ${of}`)),
       ),
     ),
