@@ -17,7 +17,7 @@ export class ActivitiesPanel {
     title: "Covers every student's screen until you resume",
   });
   #startQuiz = button("Start a 10-minute quiz", () => this.#activities.startQuiz(), {
-    title: "Questions about a run of Raft, using the student's own code if there is any",
+    title: "A self-check with questions about runs of Raft, using the student's own code if there is any",
   });
   #endQuiz = button("End the quiz", () => this.#confirmEnd(), {
     hidden: true,

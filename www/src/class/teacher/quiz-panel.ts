@@ -3,13 +3,15 @@
 import { drawOnce, h, say } from "../../ui/dom";
 import { count } from "../../ui/labels";
 import { ownValue } from "../../ui/own";
+import { at } from "../../ui/site";
 import { meanOf } from "../../membership/result";
 import { quizTotals, submissions } from "../model/board";
 import type { Activities } from "./activities";
 import { markOf, quizTime, type CountedResult, type Result } from "../model/marks";
 
+const selfCheckNote = "A quiz is a self-check, because its answers are in each student's browser. For marks, ";
 const unsubmittedNote =
-  "A paper that is not submitted counts with the answers that have arrived. " +
+  "A paper that is not submitted shows the answers that have arrived. " +
   "If that student's page is not connected, any others follow when it reconnects.";
 
 export class QuizPanel {
@@ -26,6 +28,7 @@ export class QuizPanel {
     this.#quizMenu,
     this.#table,
     this.#note,
+    h("p", { class: "summary" }, selfCheckNote, printedExamLink(), "."),
   );
 
   constructor(readonly activities: Activities) {
@@ -57,6 +60,10 @@ export class QuizPanel {
     say(this.#note, !running && done < taken.length ? unsubmittedNote : "");
     drawOnce(this.#table, [taken, running], () => (taken.length > 0 ? rows(taken, running) : []));
   }
+}
+
+function printedExamLink(): HTMLElement {
+  return h("a", { href: at("docs/teach/grading/#check-authorship"), target: "_blank" }, "print an exam");
 }
 
 function rows(taken: readonly { name: string; result: CountedResult }[], running: boolean): HTMLElement[] {

@@ -60,7 +60,7 @@ function clockText(paper: Paper): string {
 
 function elsewhereText(paper: Paper): string {
   const other = countedInstead(paper);
-  if (isOver(paper)) return other ? `Your other paper counts, with ${markOf(other)} correct.` : "";
+  if (isOver(paper)) return other ? `Your teacher sees your other paper, with ${markOf(other)} correct.` : "";
   // To say which paper is better would give the solutions away.
-  return hasOtherPaper(paper) ? "You have another paper. The better one counts." : "";
+  return hasOtherPaper(paper) ? "You have another paper. Your teacher sees the better one." : "";
 }
