@@ -14,7 +14,7 @@ import { progressCsv } from "../../src/class/teacher/export";
 import { merge, put, readFacts } from "../../src/class/model/facts";
 import { codeOfClass, newClass, readClass, writeClass } from "../../src/class/teacher/storage";
 import { Member, newMembership, studentKeys, type MembershipStorage } from "../../src/class/model/member";
-import { isRude, generatedName, normalizeName } from "../../src/class/model/names";
+import { generatedName, normalizeName } from "../../src/class/model/names";
 import { readQuestion } from "../../src/class/model/question";
 import { Roster } from "../../src/class/model/roster";
 import { rowOf } from "../../src/class/model/stored-class";
@@ -131,36 +131,20 @@ test("class codes ignore case and punctuation, and malformed codes and keys are 
     assert.equal(readKey(damaged), undefined);
 });
 
-test("names are normalized, and offensive ones are rejected", () => {
+test("names are normalized, and no real one is refused or replaced", () => {
   assert.equal(normalizeName("  Ann\u202e\n  Lee "), "Ann Lee");
   assert.equal(normalizeName("😀".repeat(99)), "😀".repeat(30));
-  for (const rude of ["fuck", "Mr. F.u-c k", "ﬀuuuck you", "sh1t", "Sh!t head", "Arschloch", "puta"])
-    assert.ok(isRude(rude), rude);
-  for (const fine of [
-    "Harshita",
-    "Dick Hancock",
-    "Scunthorpe",
-    "Pornthip",
-    "Essex",
-    "Cassandra",
-    "李小龙",
-    "Zoë",
-    "Nigerian",
-    "Bashir",
-  ])
-    assert.ok(!isRude(fine), fine);
-  for (let n = 0; n < 960; n++) assert.ok(!isRude(generatedName(ann, n)));
   const storage = storageOf(ann),
     member = new Member(storage, () => noon);
   assert.equal(member.name, generatedName(ann));
-  assert.notEqual(member.rename("fuck"), "");
+  assert.notEqual(member.rename(" \u200c "), "");
   assert.equal(member.membership?.unnamed, true);
   assert.equal(member.rename(" Zoë "), "");
   assert.deepEqual([member.name, member.membership?.unnamed], ["Zoë", false]);
-  assert.equal(
-    studentsOf(classOf({ [ann]: factsAt({ name: [0, "sh1t"] }) }), new Set(), noon)[0]!.name,
-    generatedName(ann),
-  );
+  for (const name of ["Ana Salopek", "Dick Hancock", "Harshita", "Pornthip", "李小龙", "علی\u200cرضا", "ශ්\u200dරියානි"]) {
+    assert.deepEqual([member.rename(name), member.name], ["", name]);
+    assert.equal(studentsOf(classOf({ [ann]: factsAt({ name: [0, name] }) }), new Set(), noon)[0]!.name, name);
+  }
 });
 
 test("only one tab follows each navigation command of the teacher", () => {
@@ -209,7 +193,7 @@ test("students see the answer that the teacher shows", () => {
 
 test("servers in the class's cluster get the students' names from the board", () => {
   const named = (name: string) => factsAt({ name: [1, name] });
-  const roster = classOf({ [ann]: named("Ann"), [bob]: named("Ann"), [cleo]: named("sh1t") });
+  const roster = classOf({ [ann]: named("Ann"), [bob]: named("Ann"), [cleo]: named(" ") });
   assert.deepEqual(
     [ann, bob, cleo].map((id) => nameOnBoard(roster, id)),
     ["Ann", "Ann 2", generatedName(cleo)],

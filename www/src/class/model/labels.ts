@@ -3,7 +3,7 @@
 // order. A number stays taken after its student is renamed, merged or removed.
 
 import { getValue, namedPrefix } from "./facts";
-import { generatedName, isRude, normalizeName } from "./names";
+import { generatedName, normalizeName } from "./names";
 import type { People } from "./state";
 import type { Facts } from "../../membership/state";
 
@@ -12,8 +12,7 @@ const maxNames = 20;
 
 /** Returns the name that the board shows for a student, without a number. */
 export function nameOf(id: string, facts: Facts): string {
-  const name = normalizeName(getValue(facts, "name"));
-  return name === "" || isRude(name) ? generatedName(id) : name;
+  return normalizeName(getValue(facts, "name")) || generatedName(id);
 }
 
 /** Returns the fact that puts a student after all who have had the same name, or none if the student has it. */

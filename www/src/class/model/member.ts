@@ -5,7 +5,7 @@ import { linkFields } from "../../ui/link";
 import type { Progress } from "../../ui/progress";
 import { isInLab } from "./course";
 import { merge, put, readFacts, resultPrefix, getValue, select, timeOf } from "./facts";
-import { isRude, generatedName, normalizeName } from "./names";
+import { generatedName, normalizeName } from "./names";
 import { latestQuizOf, resultKeys } from "./marks";
 import { mismatchOf, protocol, type Mismatch } from "./protocol";
 import type { Facts, Membership } from "../../membership/state";
@@ -216,7 +216,6 @@ export class Member {
   rename(typed: string): string {
     const name = normalizeName(typed);
     if (name === "") return "Type a name first.";
-    if (isRude(name)) return "Please choose another name.";
     this.setFact("name", name);
     this.#change((kept) => (kept.unnamed ? { ...kept, unnamed: false } : kept));
     return "";

@@ -20,37 +20,8 @@ export function generatedName(id: string, tries = 0): string {
   );
 }
 
-/** Strings that are offensive even inside a longer word. */
-const rudeParts =
-  /fuck|arsehole|asshole|bitch|nigg(?:er|a)|faggot|wichser|fotze|hurensohn|arschloch|schlampe|missgeburt|hitler|enculer?|connard|salope|mierda|pendejo/;
-/** Strings that are offensive only as whole words. Many real names contain them. */
-const rudeWords =
-  /^(?:shit(?:ty|head|face)?|bullshit|cunts?|cock|dickhead|penis|vagina|sluts?|whores?|wank(?:er)?|porno?|sex|rape[dr]?|nazis?|kkk|ficken?|hure|nutte|schwanz|scheisse|scheiße|puta|putain|merde|cabron|cazzo|stronzo|kurwa|blyat)$/;
-
-/** Substitutions that are used to evade a filter. */
-const letterSubstitutions: Record<string, string> = {
-  "0": "o",
-  "1": "i",
-  "3": "e",
-  "4": "a",
-  "5": "s",
-  "7": "t",
-  "@": "a",
-  $: "s",
-  "!": "i",
-};
-
-export function isRude(name: string): boolean {
-  const plain = name
-    .normalize("NFKD")
-    .toLowerCase()
-    .replace(/\p{M}/gu, "")
-    .replace(/[013457@$!]/g, (sign) => letterSubstitutions[sign]!)
-    .replace(/(.)\1{2,}/gu, "$1");
-  const words = plain.split(/[^\p{L}]+/u),
-    whole = words.join("");
-  return rudeParts.test(whole) || [...words, whole].some((word) => rudeWords.test(word));
-}
+/** Matches invisible characters, or a letter with a joiner inside a word, which Persian and Indic names need. */
+const invisibleOrJoined = /([\p{L}\p{M}]\p{Join_Control}(?=\p{L}))|[\p{C}\p{Z}]+/gu;
 
 /** Normalizes a name for display: one line, of limited length, without invisible characters. */
 export function normalizeName(name: string): string {
@@ -58,7 +29,7 @@ export function normalizeName(name: string): string {
     ...name
       .slice(0, 10 * maxNameLength)
       .normalize("NFC")
-      .replace(/[\p{C}\p{Z}]+/gu, " ")
+      .replace(invisibleOrJoined, (_, joined?: string) => joined ?? " ")
       .trim(),
   ]
     .slice(0, maxNameLength)
