@@ -8,7 +8,7 @@ import { noteLesson, noteWork } from "../../src/ui/progress";
 import type { Activities } from "../../src/class/teacher/activities";
 import { identify, joinClass } from "../../src/class/student/enrollment";
 import { maxQuizzes } from "../../src/class/model/facts";
-import { isStuck } from "../../src/class/model/help";
+import { isStuck, statusText } from "../../src/class/model/help";
 import { destinationOf } from "../../src/class/model/member";
 import { emptyClass, identities, Lecture, OwnTab, type StudentTab, TeacherTab } from "./simulation/lecture";
 import { addClass, deleteClass, readClass, storedClass, writeClass } from "../../src/class/teacher/storage";
@@ -181,6 +181,46 @@ test("a quiz cannot be paused, and one that the teacher forgets to end does not 
   assert.equal(stateOf(ann), "solutions");
 });
 
+test("a quiz can be ended until it is, and then takes nobody to its page", async () => {
+  const { lecture, teacher, teach, ann } = classOf("Ann");
+  const canEnd = () => teacher.run(({ activities }) => activities.canEndQuiz);
+  await teach(start);
+  ann.answer(2);
+  await lecture.wait(week);
+  assert.equal(canEnd(), true);
+  await teach(end);
+  assert.deepEqual([canEnd(), stateOf(ann), teacher.marks], [false, "solutions", ["Ann: 2"]]);
+
+  for (const action of [start, end]) await teach(action);
+  const newcomer = new OwnTab(lecture, identities[1]!);
+  lecture.deliverAll();
+  for (const tab of [ann, newcomer])
+    assert.equal(
+      tab.run(({ member }) => member.takeCommand()),
+      undefined,
+    );
+});
+
+test("a row says that its student is at the quiz, until they go elsewhere", async () => {
+  const { lecture, teacher, teach, ann } = classOf("Ann");
+  const status = () => teacher.run(({ room }) => statusText(room.people[0]!, [], Date.now()));
+  await teach(start);
+  assert.equal(status(), "Quiz");
+  ann.run(() => noteWork("gap 1"));
+  lecture.deliverAll();
+  assert.equal(status(), "Gap 1");
+});
+
+test("a merge keeps the name of the row that the teacher has chosen, however old that name is", async () => {
+  const { teacher, teach, reconnect, students, ann, bob } = classOf("Eve", "Bob");
+  await teach(() => bob.rename("eve (phone)"));
+  await teach(({ room }) => room.mergeRows(bob.identity.id, ann.identity.id));
+  students.forEach(reconnect);
+  assert.deepEqual(teacher.marks, ["Eve:"]);
+  await teach(({ room }) => room.separate(bob.identity.id));
+  assert.deepEqual(teacher.marks, ["Eve:", "eve (phone):"]);
+});
+
 test("the projector has a quiz's totals until the class moves on, but never those of one paper", async () => {
   const { teacher, teach, ann, bob } = classOf("Ann", "Bob");
   await teach(start);
@@ -245,9 +285,10 @@ test("a clock that was a week ahead leaves commands, quizzes, the limit on help 
   teacher.browser.skew = week;
   await teach((activities) => activities.setPlan([{ step: "result" }]));
   await teach((activities) => activities.togglePause());
-  for (const action of [start, end]) await teach(action);
-  ann.run(() => noteWork("lesson 1"));
+  await teach(start);
   assert.equal(command(), "exam");
+  await teach(end);
+  ann.run(() => noteWork("lesson 1"));
 
   teacher.browser.skew = 0;
   await teach(start);

@@ -13,6 +13,7 @@ import { sessionGap } from "./roster";
 import { bestResultsOf, type CountedResult, type Result } from "./marks";
 import { rowOf } from "./stored-class";
 import type { ClassState } from "./state";
+import { quizAftermath, readQuiz } from "../../membership/quiz";
 import type { Facts } from "../../membership/state";
 
 /** A student's row on the board. */
@@ -26,6 +27,8 @@ export interface Student {
   lastSeen: number;
   /** The current activity: an Activity's id, "lab", inClassCluster or "". */
   activity: string;
+  /** True while the student has no other activity than the paper of a recent quiz. */
+  isAtQuiz?: boolean;
   /** When the student last finished something or changed activity, or when the last pause ended if that is later. */
   lastProgress: number;
   lessons: number[];
@@ -97,8 +100,11 @@ export function studentsOf(
   // Nobody can make progress during a pause, and a phone may have waited for the latest command.
   const resumed = getValue(said, "pause") === "on" ? now : timeOf(said["pause"], now);
   const sent = timeOf(said["go"], now);
+  const quiz = readQuiz(getValue(said, "exam"));
+  const recentQuiz = quiz && now < quiz.ends + quizAftermath ? String(quiz.at) : "";
   const students = all.map(({ student, canCode }) => ({
     ...student,
+    isAtQuiz: student.activity === "" && Object.hasOwn(student.results, recentQuiz),
     laptop: student.laptop && canCode,
     lacksLaptop: !canCode && (isClassInLab || isInLab(student.activity)),
     lastProgress: Math.max(student.lastProgress, resumed, canCode ? 0 : sent),

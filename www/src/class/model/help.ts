@@ -81,6 +81,7 @@ function noProgress(student: Student, course: Course): Failure {
 export function statusText(student: Student, course: Course, now: number): string {
   const absence = now - student.lastSeen;
   if (!student.here) return absence < 60_000 ? "Away" : `Away for ${formatDuration(absence)}`;
+  if (student.isAtQuiz) return "Quiz";
   if (student.lacksLaptop) return "No laptop";
   if (student.activity === inClassCluster) return "Class cluster";
   const label = capitalize(findActivity(course, student.activity)?.label ?? student.activity);

@@ -8,6 +8,7 @@ import { merge, put, readFacts, resultPrefix, getValue, select, timeOf } from ".
 import { generatedName, normalizeName } from "./names";
 import { latestQuizOf, resultKeys } from "./marks";
 import { mismatchOf, protocol, type Mismatch } from "./protocol";
+import { isLive, readQuiz } from "../../membership/quiz";
 import type { Facts, Membership } from "../../membership/state";
 
 /** A message from a student to the teacher. It always contains the student's whole state. */
@@ -271,6 +272,7 @@ export class Member {
     const [at, where] = this.said["go"] ?? [0, ""],
       { membership: kept } = this;
     if (!kept || at <= kept.followed || destinationOf(this.said, this.#now(kept)) === "") return undefined;
+    if (where === "exam" && !isLive(readQuiz(getValue(this.said, "exam")), this.#now(kept))) return undefined;
     const room = where.startsWith("room ") ? (linkFields(where.slice(5)).get("room") ?? "") : "";
     this.#change((now) => ({ ...now, followed: at, room }));
     return where;

@@ -166,17 +166,20 @@ export class Roster {
   /** Renames a row, also on its student's pages. Rows that were merged into it keep their names for an undo. */
   rename(id: string, name: string, now: number): void {
     const tidy = normalizeName(name);
-    const shown = this.#row(id).reduce<Facts>((all, one) => merge(all, this.people[one]!), {});
+    const shown = this.#shown(id);
     if (tidy === "" || tidy === getValue(shown, "name")) return;
     const renamed = select(renew(shown, "name", tidy, now), (key) => key === "name");
     const claim = claimName(this.people, id, nameOf(id, renamed), now);
     this.#merge({ said: {}, people: { [id]: { ...renamed, ...claim } } });
   }
 
-  /** Shows two rows as one. The facts of each stay apart. */
+  /** Shows two rows as one, with the name of `other`. The facts of each stay apart. */
   mergeRows(id: string, other: string, now: number): void {
-    if (rowOf(this.people, id) !== rowOf(this.people, other))
-      this.#setFact(rowOf(this.people, id), ".same", rowOf(this.people, other), now);
+    const [from, into] = [rowOf(this.people, id), rowOf(this.people, other)];
+    if (from === into) return;
+    const name = getValue(this.#shown(into), "name");
+    this.#setFact(from, ".same", into, now);
+    this.rename(into, name, now);
   }
 
   /** Undoes the merge of a row into another. */
@@ -218,6 +221,11 @@ export class Roster {
   #row(id: string): string[] {
     const row = rowOf(this.people, id);
     return Object.keys(this.people).filter((other) => rowOf(this.people, other) === row);
+  }
+
+  /** Returns the facts that a row shows. */
+  #shown(id: string): Facts {
+    return this.#row(id).reduce<Facts>((all, one) => merge(all, this.people[one]!), {});
   }
 
   #setFact(id: string, key: string, what: string, now: number): void {

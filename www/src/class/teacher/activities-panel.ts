@@ -84,7 +84,8 @@ export class ActivitiesPanel {
     this.#drawNext(isQuiz);
     this.#startQuiz.hidden = this.#formCluster.hidden = isQuiz;
     this.#startQuiz.closest("details")!.hidden = isQuiz;
-    this.#endQuiz.hidden = this.#extendQuiz.hidden = !isQuiz;
+    this.#endQuiz.hidden = !this.#activities.canEndQuiz;
+    this.#extendQuiz.hidden = !isQuiz;
     this.#pause.hidden = isQuiz && !paused;
     say(this.#pause, paused ? "Resume" : "Pause");
     say(this.#poll, isAsking ? "Show the answer" : question ? "Close the poll" : "Start a poll");

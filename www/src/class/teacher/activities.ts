@@ -138,6 +138,12 @@ export class Activities {
   }
 
   /** True from the start of a quiz until the teacher ends it. */
+  get canEndQuiz(): boolean {
+    const { quiz } = this;
+    return quiz !== undefined && !hasEnded(quiz, Date.now());
+  }
+
+  /** Is like canEndQuiz, but a quiz that the teacher has forgotten does not hold up the class. */
   get isQuizLive(): boolean {
     return isLive(this.quiz, Date.now());
   }

@@ -22,10 +22,14 @@ import { formatCode } from "../net/crypto";
 const deleteWarning = "Delete this class with all names and progress? Only a saved file can restore it.";
 const makeSpace = "Save your other classes as files, and delete them from this browser.";
 
-/** Returns the menu and its hidden file input. `report` shows the outcome of an action. */
+/**
+ * Returns the menu and its hidden file input. `report` shows the outcome of an action. `isMadeUp` says that the page
+ * has created its class unasked, because the browser had none.
+ */
 export function classMenu(
   activities: Activities,
   report: (text: string) => void,
+  isMadeUp: boolean,
 ): { menu: HTMLElement; pick: HTMLElement } {
   const { room } = activities;
   const pick = h("input", { type: "file", accept: ".json,.txt", hidden: true });
@@ -64,12 +68,12 @@ export function classMenu(
   pick.addEventListener("change", () => {
     const file = pick.files?.[0];
     pick.value = "";
-    if (file) void open(room, file, report);
+    if (file) void open(room, file, report, isMadeUp);
   });
   return { menu, pick };
 }
 
-async function open(room: Classroom, file: File, report: (text: string) => void): Promise<void> {
+async function open(room: Classroom, file: File, report: (text: string) => void, isMadeUp: boolean): Promise<void> {
   try {
     if (file.size > maxFileSize) throw new Error("it is too large for a browser");
     const kept = readClass(await file.text());
@@ -78,6 +82,8 @@ async function open(room: Classroom, file: File, report: (text: string) => void)
       room.add(kept);
       report(`${file.name} was merged into this class.`);
     } else if (addClass(kept)) {
+      const { people, said } = room.stored;
+      if (isMadeUp && Object.keys({ ...people, ...said }).length === 0) deleteClass(room.code);
       switchClass(room, code);
     } else {
       report(`${file.name} cannot be opened: this browser cannot hold it. ${makeSpace}`);

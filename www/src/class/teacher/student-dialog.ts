@@ -58,7 +58,7 @@ export class StudentDialog {
   }
 
   #controlsFor({ id, name, merged }: Student): HTMLElement[] {
-    const { room } = this.activities;
+    const { room, outcome } = this.activities;
     const closeAnd = (action: () => void) => {
       this.element.close();
       action();
@@ -76,18 +76,28 @@ export class StudentDialog {
       h("option", { value: "" }, "Joined twice? Choose the other row"),
       ...others.map((one) => h("option", { value: one.id }, one.name)),
     );
-    const merge = h("form", { class: "actions", hidden: others.length === 0 }, other, h("button", {}, "Merge"));
+    const submit = h("button", {}, "Merge");
+    const merge = h("form", { class: "actions", hidden: others.length === 0 }, other, submit);
+    other.addEventListener("change", () => {
+      const chosen = others.find((one) => one.id === other.value);
+      say(submit, chosen ? `Merge, and keep the name “${chosen.name}”` : "Merge");
+    });
     merge.addEventListener("submit", (event) => {
       event.preventDefault();
       closeAnd(() => room.mergeRows(id, other.value));
-      this.activities.outcome.emit("The rows are merged. To undo that, click the name on the board.");
+      const kept = room.people.find((one) => one.id === other.value)?.name;
+      outcome.emit(`The rows are merged as “${kept}”. To undo that, click the name on the board.`);
     });
+    const separate = (row: string) => {
+      closeAnd(() => room.separate(row));
+      outcome.emit("The merge is undone.");
+    };
     const remove = button("Remove from the class", () => closeAnd(() => room.remove(id, true)), { class: "danger" });
     const undo = merged.map((row) =>
       h(
         "p",
         { class: "actions" },
-        button(`Undo the merge of ${row.name} and ${row.into}`, () => closeAnd(() => room.separate(row.id))),
+        button(`Undo the merge of ${row.name} and ${row.into}`, () => separate(row.id)),
       ),
     );
     return [rename, merge, ...undo, remove];

@@ -63,7 +63,8 @@ applyTheme();
 customElements.define("tabraft-header", PageHeader);
 customElements.define("class-board", ClassBoard);
 
-const room = new Classroom(storedClass(chosenCode()) ?? newClass()),
+const stored = storedClass(chosenCode());
+const room = new Classroom(stored ?? newClass()),
   channel = projectorChannel(room.code);
 chooseClass(room.code);
 const stage = openStage({
@@ -87,7 +88,7 @@ let pendingRun: ToProjector | undefined;
 const invitation = new Invitation(room, drawSoon, showNotice);
 const panel = new ActivitiesPanel(activities, () => void formCluster(activities, showNotice));
 const results = new QuizPanel(activities);
-const { menu, pick } = classMenu(activities, showNotice);
+const { menu, pick } = classMenu(activities, showNotice, stored === undefined);
 
 document.body.append(
   h(
