@@ -7,7 +7,6 @@
 import { inClass } from "../membership/entry";
 import { ownPaper, readQuestions, storePaper } from "../membership/paper";
 import { loadScript, loadText } from "../platform/program";
-import { button, h } from "../ui/dom";
 import { linkFields } from "../ui/link";
 import { noteLab, progress } from "../ui/progress";
 import { at, leaveFrames } from "../ui/site";
@@ -18,9 +17,12 @@ import { readVariant } from "./run/variant";
 import type { Builds } from "./compile/builds";
 import { Compiler, type SizedAsset } from "./compile/compiler";
 import { Language, type LanguageProgram } from "./editor/language";
-import { type Workspace, showsFolder } from "./workspace/workspace";
+import { followFolder, showsFolder } from "./workspace/served-folder";
+import type { Notice, Notices } from "./workspace/notices";
+import type { Workspace } from "./workspace/workspace";
 import type { Figure2Checklist } from "./results/figure";
 import { openRoom, sendProgram } from "./room/handover";
+import type { Navigation } from "./gaps/navigation";
 import { recordProgress } from "./gaps/progress";
 import { sharded } from "../coursework/services";
 import type { LabApi } from "./lab-api";
@@ -67,7 +69,13 @@ async function main(): Promise<void> {
   const language = new Language(model.files, () => loadLanguage(reader));
   model.builds.findUnsent = (fields) => language.findUnsent(fields);
   model.races.rewrite = (service) => language.rewriteForRaces(service);
-  const { workspace, editor, figure } = drawPage(model, lab, reader, language, () => void runInTabs(model, workspace));
+  const { workspace, navigation, editor, figure } = drawPage(
+    model,
+    lab,
+    reader,
+    language,
+    () => void runInTabs(model, workspace),
+  );
   // If the student starts typing, load the language service as soon as the compiler has been downloaded.
   let typed = false;
   editor.typed.on(() => (typed = true));
@@ -75,13 +83,13 @@ async function main(): Promise<void> {
     emitter.on(() => {
       if (typed && model.builds.loaded && !language.started) void language.warmUp();
     });
-  const first = await workspace.open(() => void model.builds.build());
-  if (first && !editor.readOnly) model.gaps.go(1);
+  if (showsFolder()) await followFolder(workspace, () => void model.builds.build());
+  else if ((await workspace.open()) && !editor.readOnly) model.gaps.go(1);
   window.lab = labApi(workspace, figure);
   recordProgress(model);
   model.debug.changed.on(() => model.debug.active || dropFromLink("test", "seed", "what"));
-  window.addEventListener("hashchange", () => void followLink(model, workspace));
-  await followLink(model, workspace);
+  window.addEventListener("hashchange", () => void followLink(workspace, navigation, reader));
+  await followLink(workspace, navigation, reader);
   await model
     .warmUp()
     .then(() => language.warmUp())
@@ -116,24 +124,25 @@ function dropFromLink(...names: string[]): void {
 }
 
 /** Acts on the URL fragment: loads the files that it contains, and reproduces the run that it names. */
-async function followLink({ files, runs, builds, debug }: Model, workspace: Workspace): Promise<void> {
+async function followLink(workspace: Workspace, navigation: Navigation, reader: Reader): Promise<void> {
+  const { files, runs, builds, debug } = workspace.model;
   const asked = linkFields(location.hash),
     run = asked.get("test") ?? "",
     seed = Number.parseInt(asked.get("seed") ?? "", 10);
   if (asked.has("work")) {
     try {
-      const given = { files: await workspace.reader.readText(location.hash), gaps: readGaps(asked.get("known") ?? "") };
+      const given = { files: await reader.readText(location.hash), gaps: readGaps(asked.get("known") ?? "") };
       dropFromLink("work", "known");
       if (writeArchive(given.files) !== files.text && (await workspace.openLink(given)) === "refused") return;
     } catch (error) {
-      workspace.say(`The Raft in the link cannot be opened: ${(error as Error).message}.`);
+      workspace.notices.say(`The Raft in the link cannot be opened: ${(error as Error).message}.`);
     }
   }
   if (asked.has("exam")) {
     await makeExam(builds, workspace);
     return;
   }
-  await workspace.goTo(Number(asked.get("gap")), asked.get("part") ?? undefined);
+  await navigation.goTo(Number(asked.get("gap")), asked.get("part") ?? undefined);
   dropFromLink("gap", "part");
   const test = runs.find(run);
   if (!test || !Number.isSafeInteger(seed) || seed < 1) return;
@@ -149,7 +158,7 @@ async function followLink({ files, runs, builds, debug }: Model, workspace: Work
  * the reference Raft.
  */
 async function makeExam(builds: Builds, workspace: Workspace): Promise<void> {
-  workspace.say("Running your Raft to generate questions…");
+  workspace.notices.say("Running your Raft to generate questions…");
   const program = await builds.program(),
     seed = 1 + Math.floor(Math.random() * 1e6);
   const paper = ownPaper(readQuestions(await program?.exam(seed, AbortSignal.timeout(examTimeout)).catch(() => [])));
@@ -169,7 +178,7 @@ async function runInTabs({ files, builds, gaps }: Model, workspace: Workspace): 
     const seats = folder === sharded ? 6 : 3; // two groups of three for shards
     // Open the tab before compiling, because browsers allow opening a tab only right after a click.
     const { room, tab } = await openRoom(seats);
-    const link = tab && offerTab(workspace, tab.url);
+    const offer = tab && offerTab(workspace.notices, tab.url);
     const program = await builds.ofOpenFolder();
     if (!program) return;
     if (unsolved().length > 0) await gaps.check(); // the student need not have checked the latest answers
@@ -182,21 +191,22 @@ async function runInTabs({ files, builds, gaps }: Model, workspace: Workspace): 
     await sendProgram(joinPrograms(await fetchBytes("base"), program).buffer, { room, seats, unsolvedGap });
     noteLab({ inTabs: true });
     await tab?.opened;
-    if (!link)
-      workspace.say(`${subject} now runs in the tabs of your room, starting with an empty log.${warning}`, true);
-    else if (link.isConnected) workspace.say(`${subject} runs in a new tab.${warning}`, true);
+    if (!offer)
+      workspace.notices.say(
+        `${subject} now runs in the tabs of your room, starting with an empty log.${warning}`,
+        true,
+      );
+    else if (workspace.notices.current === offer)
+      workspace.notices.say(`${subject} runs in a new tab.${warning}`, true);
   } catch (error) {
-    workspace.say(`${subject} cannot be sent to other tabs: ${String(error)}`);
+    workspace.notices.say(`${subject} cannot be sent to other tabs: ${String(error)}`);
   }
 }
 
-/** Shows a lasting notice with a link to a tab that the browser may have blocked, and returns the link. */
-function offerTab(workspace: Workspace, url: string): HTMLElement {
-  const link = h("a", { href: url, target: "_blank", rel: "noopener" }, "Open the room's tab");
-  const dismiss = button("Dismiss", () => workspace.say(""));
-  workspace.say(" ", false, link, " if your browser has not opened it. ", dismiss);
-  workspace.notice.scrollIntoView({ block: "nearest" });
-  return link;
+/** Shows a lasting notice with a link to a tab that the browser may have blocked, and returns that notice. */
+function offerTab(notices: Notices, href: string): Notice | undefined {
+  notices.say("", false, { label: "Open the room's tab", href }, "if your browser has not opened it.", notices.dismiss);
+  return notices.current;
 }
 
 function labApi(workspace: Workspace, figure: Figure2Checklist): LabApi {

@@ -11,12 +11,16 @@ import type { Language } from "./editor/language";
 import { foldSolvedGaps } from "./editor/solved-gaps";
 import { divider } from "./divider";
 import { task } from "./task";
+import { copyLink, saveAsFile } from "./workspace/exporter";
 import { fileMenu } from "./workspace/file-menu";
 import { Importer } from "./workspace/importer";
+import { workspaceInBrowser } from "./workspace/in-browser";
+import { noticeLines } from "./workspace/notice-lines";
 import { sincePassed } from "./workspace/passed";
-import { Workspace } from "./workspace/workspace";
+import type { Workspace } from "./workspace/workspace";
 import { Figure2Checklist } from "./results/figure";
 import { gapPath } from "./gaps/gap-path";
+import { Navigation } from "./gaps/navigation";
 import type { Model } from "./model";
 import { guidedServices, nextService } from "../coursework/services";
 import type { Reader } from "./workspace/reader";
@@ -39,18 +43,19 @@ export function drawPage(
   reader: Reader,
   language: Language,
   runInTabs: () => void,
-): { workspace: Workspace; editor: CodeEditor; figure: Figure2Checklist } {
+): { workspace: Workspace; navigation: Navigation; editor: CodeEditor; figure: Figure2Checklist } {
   const editor = document.createElement("code-editor") as CodeEditor,
     bench = document.createElement("lab-tests") as TestRunner;
   const figure = new Figure2Checklist(model.runs),
-    workspace = new Workspace(model, lab, editor, reader);
+    workspace = workspaceInBrowser(model, lab, editor, reader),
+    navigation = new Navigation(workspace);
   editor.extensionFor = editorMarks(model.debug.stepper, model.files);
   editor.init(
     model.files,
     guidedServices(lab.services).map(({ folder }) => folder),
     language,
   );
-  editor.failed.on((why) => workspace.say(why, true));
+  editor.failed.on((why) => workspace.notices.say(why, true));
   foldSolvedGaps(model, editor);
   bench.init(model);
   figure.init(lab.figure);
@@ -60,7 +65,7 @@ export function drawPage(
     h(
       "section",
       { class: "write", "aria-label": "Your Raft" },
-      gapPath(workspace),
+      gapPath(model, navigation),
       chainPane(model),
       editor,
       linePane(model),
@@ -82,7 +87,7 @@ export function drawPage(
         h(
           "nav",
           { class: "actions" },
-          fileMenu(workspace, new Importer(workspace)),
+          fileMenu(workspace, navigation, editor, new Importer(workspace, reader)),
           popover(
             "More",
             button("Run it in tabs", runInTabs, { title: "One server in each tab" }),
@@ -91,8 +96,7 @@ export function drawPage(
         ),
       ),
     ),
-    workspace.notice,
-    workspace.linkNotice,
+    ...noticeLines(workspace.notices, () => saveAsFile(workspace)),
     h("safari-note" as "div", { for: "lab" }),
     main,
   );
@@ -100,11 +104,11 @@ export function drawPage(
   followDebugMode(main, editor, model);
   foldFileTabs(editor, model);
   model.runs.started.on(() => editor.closeCompletion()); // its documentation would cover the results
-  bench.addEventListener("copylink", (event) => void workspace.copyLink((event as CustomEvent<string>).detail));
+  bench.addEventListener("copylink", (event) => void copyLink(workspace, (event as CustomEvent<string>).detail));
   bench.addEventListener("runintabs", runInTabs);
   bench.addEventListener("addservice", () => {
     const next = nextService(lab.services, model.files.service);
-    if (next) void workspace.openService(next.folder);
+    if (next) void navigation.openService(next.folder);
   });
   onKey(
     document,
@@ -121,7 +125,7 @@ export function drawPage(
     },
     { capture: true },
   );
-  return { workspace, editor, figure };
+  return { workspace, navigation, editor, figure };
 }
 
 /** The debugger and a gap need one file at a time, so they show only its tab, which unfolds the others. */

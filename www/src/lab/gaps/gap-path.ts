@@ -5,14 +5,15 @@ import { button, drawOnce, h, say, set } from "../../ui/dom";
 import { count } from "../../ui/labels";
 import { lessonOfGap, lessons } from "../../ui/progress";
 import { at } from "../../ui/site";
-import type { Workspace } from "../workspace/workspace";
+import type { Model } from "../model";
 import { showIntroduction } from "./introduction";
+import type { Navigation } from "./navigation";
 import { guidedServices } from "../../coursework/services";
 
-export function gapPath(workspace: Workspace): HTMLElement {
-  const { gaps, files, runs } = workspace.model;
+export function gapPath({ gaps, files, runs }: Model, navigation: Navigation): HTMLElement {
+  navigation.needsIntroduction.on(showIntroduction);
   const parts = [{ folder: "", title: "Raft" }, ...guidedServices(gaps.lab.services)].map(({ folder, title }) => {
-    const tab = button(title, () => (folder ? void workspace.openService(folder) : gaps.resume("")));
+    const tab = button(title, () => (folder ? void navigation.openService(folder) : gaps.resume("")));
     return { folder, tab, score: tab.appendChild(h("small")) };
   });
   const steps = h("ol", { class: "gaps", "aria-label": "Gaps to fill" });

@@ -4,25 +4,38 @@ import { button, h } from "../../ui/dom";
 import { askForName, showDialog } from "../../ui/dialogs";
 import { folderOf, packageName } from "../../coursework/source";
 import { partOf } from "../../coursework/services";
+import type { CodeEditor } from "../editor/code-editor";
+import type { Navigation } from "../gaps/navigation";
 import { menu, type MenuGroup } from "../menu";
+import { copyLink, fileName, saveAsFile } from "./exporter";
 import { fileNameFor } from "./file-names";
 import type { Importer } from "./importer";
-import { fileName, showsFolder, type Workspace } from "./workspace";
+import { showsFolder } from "./served-folder";
+import type { Workspace } from "./workspace";
 
-export function fileMenu(workspace: Workspace, importer: Importer): HTMLElement {
-  const { lab, editor } = workspace,
+export function fileMenu(
+  workspace: Workspace,
+  navigation: Navigation,
+  editor: CodeEditor,
+  importer: Importer,
+): HTMLElement {
+  const { lab } = workspace,
     { files } = workspace.model;
+  const startService = async (folder: string) => {
+    if (files.present.includes(folder) && (await workspace.resetService(folder)) === "refused") return;
+    await navigation.openService(folder);
+  };
   return menu("File", (): MenuGroup[] => {
-    const link = { "Copy a link to your code": () => workspace.copyLink() };
+    const link = { "Copy a link to your code": () => copyLink(workspace) };
     if (showsFolder()) return [{ label: "Your Raft", items: link }];
     const single = {
-      "New file…": () => newFile(workspace),
-      [`Rename ${files.open}…`]: () => renameFile(workspace),
+      "New file…": () => newFile(workspace, editor),
+      [`Rename ${files.open}…`]: () => renameFile(workspace, editor),
       ...(files.list.length > 1 && { [`Delete ${files.open}`]: () => deleteFile(workspace) }),
     };
     const whole = {
       [`Open ${fileName}, a .zip or .go files…`]: () => importer.pickFiles(),
-      "Save as a file": () => workspace.download(),
+      "Save as a file": () => saveAsFile(workspace),
       ...link,
       "Earlier versions…": () => showVersions(workspace),
     };
@@ -35,7 +48,7 @@ export function fileMenu(workspace: Workspace, importer: Importer): HTMLElement 
       const verb = files.present.includes(folder) ? "Reset" : "Add";
       // Part E has two forms. A teacher names the one that counts by its folder, as the grader does.
       const label = `${verb} part ${partOf(lab.services, folder)} (${folder}): ${title}`;
-      return [label, () => workspace.startService(folder)] as const;
+      return [label, () => startService(folder)] as const;
     });
     return [
       ...(editor.readOnly ? [] : [{ label: "Files", items: single }]),
@@ -46,7 +59,7 @@ export function fileMenu(workspace: Workspace, importer: Importer): HTMLElement 
   });
 }
 
-async function newFile({ model: { files }, editor }: Workspace): Promise<void> {
+async function newFile({ model: { files } }: Workspace, editor: CodeEditor): Promise<void> {
   await askForName("New file", "Create", "", (typed) => {
     const name = fileNameFor(typed, folderOf(files.open), files.list);
     const siblings = files.list.filter((file) => folderOf(file.name) === folderOf(name));
@@ -57,7 +70,7 @@ async function newFile({ model: { files }, editor }: Workspace): Promise<void> {
   editor.focus();
 }
 
-async function renameFile({ model: { files }, editor }: Workspace): Promise<void> {
+async function renameFile({ model: { files } }: Workspace, editor: CodeEditor): Promise<void> {
   const { open } = files;
   await askForName(`Rename ${open}`, "Rename", open.slice(folderOf(open).length), (typed) => {
     const others = files.list.filter(({ name }) => name !== open);
@@ -76,9 +89,9 @@ async function deleteFile(workspace: Workspace): Promise<void> {
   const undo = () => {
     files.write(open, files.read(open) ?? text);
     files.reveal({ file: open, line: 1 });
-    workspace.say("");
+    workspace.notices.say("");
   };
-  workspace.say(`${open} was deleted. `, true, button("Undo", undo));
+  workspace.notices.say(`${open} was deleted.`, true, { label: "Undo", run: undo });
 }
 
 function showVersions(workspace: Workspace): void {

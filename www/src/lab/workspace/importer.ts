@@ -1,12 +1,13 @@
 // Imports the files that the student picks, drops or pastes.
 
-import { button, h } from "../../ui/dom";
+import { h } from "../../ui/dom";
 import { count, formatList } from "../../ui/labels";
 import { serviceIn } from "../compile/packages";
 import type { SourceFile } from "../../coursework/source";
 import { foldersIn, sourcesIn, type NamedFile } from "./dropped";
 import { inFolderOfPackage } from "./file-names";
-import { maxFileSize, type InputFile } from "./reader";
+import { maxFileSize, type InputFile, type Reader } from "./reader";
+import type { Action } from "./notices";
 import { isWholeRaft } from "./whole-raft";
 import { gapsInNote } from "./work";
 import { previousWork, type Workspace } from "./workspace";
@@ -20,7 +21,10 @@ export class Importer {
   /** It has no `accept`, because iOS is reported to disable the files whose extension it does not know, as .txtar. */
   #filePicker = h("input", { type: "file", multiple: true, hidden: true });
 
-  constructor(readonly workspace: Workspace) {
+  constructor(
+    readonly workspace: Workspace,
+    readonly reader: Reader,
+  ) {
     this.#filePicker.addEventListener("change", () => void this.#open([...this.#filePicker.files!]));
     document.addEventListener("dragover", (event) => event.preventDefault());
     const drop = (event: DragEvent) => {
@@ -44,9 +48,9 @@ export class Importer {
     this.#filePicker.value = "";
     if (items.length === 0) return;
     if (this.workspace.folder)
-      return this.workspace.say(`Copy the files to ${this.workspace.folder}, which this page shows.`, true);
+      return this.workspace.notices.say(`Copy the files to ${this.workspace.folder}, which this page shows.`, true);
     const { name } = folders[0] ?? items[0]!;
-    this.workspace.say(`Opening ${name}…`);
+    this.workspace.notices.say(`Opening ${name}…`);
     try {
       if (folders.length > 0 && items.length > 1) throw new Error("a folder must be dropped alone");
       const files = folders.length > 0 ? await sourcesIn(folders) : items.map((file) => ({ name: file.name, file }));
@@ -65,7 +69,7 @@ export class Importer {
   async #import(name: string, given: readonly InputFile[], alone = false): Promise<void> {
     const { files, gaps, runs } = this.workspace.model;
     try {
-      const { files: read, whole, notes } = await this.workspace.reader.read(given);
+      const { files: read, whole, notes } = await this.reader.read(given);
       const found = whole || alone ? read : read.map((file) => inFolderOfPackage(file, files.list));
       const duplicates = isWholeRaft(found, files.withoutService);
       const add = async () => {
@@ -76,8 +80,8 @@ export class Importer {
         files.choose(found[0]!.name);
         void gaps.checkOpened(found);
         const words = [`Imported ${namesOf(found)}.`, ...(backup === "kept" ? [previousWork] : []), ...notes];
-        if (notes.length > 0) this.workspace.sayUntilDismissed(words.join(" "));
-        else this.workspace.say(words.join(" "), true);
+        if (notes.length > 0) this.workspace.notices.sayUntilDismissed(words.join(" "));
+        else this.workspace.notices.say(words.join(" "), true);
         this.#isWholeRaft = duplicates; // do not offer the replacement again
       };
       if (whole || alone) {
@@ -87,11 +91,7 @@ export class Importer {
         files.activate(serviceIn(found, files.services));
         if (!gaps.current()) runs.choose(runs.parts[0]!);
       } else if (duplicates) {
-        this.#askWhole(
-          name,
-          () => given,
-          button("Add it anyway", () => void add()),
-        );
+        this.#askWhole(name, () => given, { label: "Add it anyway", run: add });
       } else await add();
     } catch (error) {
       this.#refuse(name, (error as Error).message);
@@ -100,7 +100,7 @@ export class Importer {
 
   #refuse(name: string, why: string): void {
     const advice = "Choose a file saved from this page, Go files, or a .zip, or drop your Raft's folder.";
-    this.workspace.say(`${name} cannot be opened: ${why.replace(/\.$/, "")}. ${advice}`);
+    this.workspace.notices.say(`${name} cannot be opened: ${why.replace(/\.$/, "")}. ${advice}`);
   }
 
   /** Offers to replace all files if the student has pasted a complete Raft into one of them. */
@@ -110,15 +110,15 @@ export class Importer {
       text = () => files.read(name) ?? "";
     const whole = !this.workspace.folder && isWholeRaft([{ name, text: text() }], files.withoutService);
     if (whole && !this.#isWholeRaft) this.#askWhole(name, () => [{ name, content: new TextEncoder().encode(text()) }]);
-    if (!whole && this.#isWholeRaft) this.workspace.say(""); // the question no longer applies
+    if (!whole && this.#isWholeRaft) this.workspace.notices.say(""); // the question no longer applies
     this.#isWholeRaft = whole;
   }
 
-  #askWhole(name: string, given: () => readonly InputFile[], ...more: Node[]): void {
-    this.workspace.say(
-      `${name} is a complete Raft, which duplicates declarations in your other files. `,
+  #askWhole(name: string, given: () => readonly InputFile[], ...more: Action[]): void {
+    this.workspace.notices.say(
+      `${name} is a complete Raft, which duplicates declarations in your other files.`,
       false,
-      button("Replace the other files", () => void this.#import(name, given(), true)),
+      { label: "Replace the other files", run: () => this.#import(name, given(), true) },
       ...more,
     );
   }

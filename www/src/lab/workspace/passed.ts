@@ -3,7 +3,8 @@
 import { button, h, say } from "../../ui/dom";
 import { freshStart } from "../../ui/progress";
 import { latestPass, type Version } from "./work-store";
-import { showsFolder, type Workspace } from "./workspace";
+import { showsFolder } from "./served-folder";
+import type { Workspace } from "./workspace";
 
 export function sincePassed(workspace: Workspace): HTMLElement {
   const { runs, files, builds } = workspace.model;

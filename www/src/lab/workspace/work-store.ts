@@ -91,6 +91,8 @@ export interface SharedStore {
   update(change: (stored: Stored | undefined) => { work: Stored; versions: Version[] } | undefined): Promise<void>;
 }
 
+export type Store = Pick<WorkStore, "read" | "update" | "versions" | "addVersion">;
+
 export class WorkStore implements SharedStore {
   #database = new Database("tabraft-work", "work");
   /** Set from the report of a loss until the database has the work again. */

@@ -1,46 +1,35 @@
-// The workspace stores the student's work in the browser, and keeps its earlier versions.
+// The workspace stores the student's work, and keeps its earlier versions. It does not use the DOM, so it is tested in
+// Node. in-browser.ts connects it to a tab.
 
-import { button, download, h, set } from "../../ui/dom";
 import { rememberedInTab, rememberInTab } from "../../platform/web-storage";
-import { copyWhenReady } from "../../ui/clipboard";
-import { at } from "../../ui/site";
-import { servePlan } from "../../membership/disclosure";
 import { Emitter } from "../../ui/emitter";
 import { freshStart, noteCodeSetAside } from "../../ui/progress";
 import { packagesImportedBy, serviceIn } from "../compile/packages";
-import { showChanges } from "../editor/changes";
-import type { CodeEditor } from "../editor/code-editor";
+import type { EditedFile } from "../editor/files";
 import { causeOf, NewerData } from "../../platform/indexed-db";
-import { follow } from "./follow";
-import { showIntroduction } from "../gaps/introduction";
 import { type LinkedCode, unedited, withLink } from "./linked-code";
-import { lossNotice } from "./loss-notice";
 import { displacedService } from "./migrate";
 import type { Model } from "../model";
-import { folderOfGap, guidedServices, partOf } from "../../coursework/services";
-import type { Reader } from "./reader";
+import { Notices } from "./notices";
+import { partOf } from "../../coursework/services";
 import { folderOf, type SourceFile } from "../../coursework/source";
-import { pack, withGapsNote, writeArchive } from "./work";
+import { withGapsNote, writeArchive } from "./work";
 import { endedSitting } from "./sittings";
 import { Sync } from "./sync";
 import { fileOfMake } from "./whole-raft";
-import { type Backup, fromLink, stash, stashed, type Version, WorkStore } from "./work-store";
+import { type Backup, fromLink, stash, stashed, type Store, type Version } from "./work-store";
 import type { Stored, Work } from "./stored-work";
 import type { Lab } from "../../coursework/protocol";
-import type { Folder } from "./folder-json";
 
 /** Changes are stored after this many milliseconds. */
 const saveAfter = 500;
 /** A failed save is retried after this many milliseconds. */
 const retryAfter = 5000;
-/** A notice that only confirms an action disappears after this many milliseconds. */
-const noticeDuration = 8000;
 /** The sessionStorage key that is set until the student dismisses the notice about a link. */
 const linkNoticeKey = "tabraft/link-notice";
 /** Names the earlier version that a link has replaced. */
 const beforeLink = "before a link was opened";
 export const previousWork = "Your previous work is under File, Earlier versions.";
-export const fileName = "myraft.txtar";
 
 /** Files that replace the student's. `gaps` has the gaps from which they began, if there is a record of that. */
 export interface GivenFiles {
@@ -48,76 +37,65 @@ export interface GivenFiles {
   gaps?: readonly number[] | undefined;
 }
 
-/** Reports whether this page displays a folder served by `tabraft lab serve`. */
-export function showsFolder(): boolean {
-  return location.search === "?folder";
+/** What the workspace needs of its tab. */
+export interface Tab {
+  /** See WorkStore for the arguments. */
+  openStore(lost: (hasCopy: boolean) => void, sawWork: () => boolean): Store;
+  /** Returns the files with their cursors and undo histories. */
+  editedFiles(): EditedFile[];
+  readArchive(text: string): Promise<SourceFile[]>;
+  reload(): void;
+  /** The page shows a served folder, so nothing is stored. */
+  showsFolder: boolean;
 }
 
 export class Workspace {
   /** The folder that `tabraft lab serve` serves, whose files are edited in an external editor. Otherwise "". */
   folder = "";
-  #store: WorkStore = new WorkStore(
-    (hasCopy) => this.#reportLoss(hasCopy),
-    () => this.#sync.known.firstSave !== undefined,
-  );
-  #lossNotice: HTMLElement | undefined;
+  readonly notices = new Notices();
   /** The earlier versions, the newest first. */
   versions: Version[] = [];
   readonly versionsChanged = new Emitter();
-  #sync = new Sync(this.#store, {
-    work: () => this.#work,
-    show: (files, stored) => this.#takeOver(files, stored),
-    endedSitting: (stored) => endedSitting(stored, this.lab),
-    versionsAdded: () => {
-      this.#loadVersions().catch(() => {}); // the next version retries
-      this.#channel?.postMessage("version");
-    },
-  });
-  /** Tells the other tabs of stored changes. It is closed while the page is in the back/forward cache. */
-  #channel: BroadcastChannel | undefined;
+  /** Emitted with what was stored, of which the other tabs must be told. */
+  readonly stored = new Emitter<"work" | "version">();
+  /** Emitted when the first edit since the page loaded is about to be stored. */
+  readonly firstEdited = new Emitter();
+  /** Emitted with earlier files that the student wants to compare with the present ones. */
+  readonly compared = new Emitter<{ title: string; files: SourceFile[] }>();
+  readonly #tab: Tab;
+  readonly #store: Store;
+  readonly #sync: Sync;
+  /** True from the end of open() until the page unloads. */
+  #isOpen = false;
   /** The value of #state when it was last stored, or taken over from another tab. */
   #storedState = "";
   /** The id of the latest conflict that this page knows. */
   #conflict: number | undefined;
-  /** The files as they were loaded, until an edit has made the page ask for persistent storage. */
+  /** The files as they were loaded, until firstEdited has been emitted. */
   #uneditedText: string | undefined;
-  #saveTimer = 0;
-  #noticeTimer = 0;
+  #saveTimer: ReturnType<typeof setTimeout> | undefined;
   /** When all files were last replaced, and the notice that was shown then. */
   #replaced: Work["replaced"];
   #linked: LinkedCode = {};
-  #storageFailed = false;
   #isStartingAfresh = false;
   #explainedSaving = false;
-  #introduced = new Set<string>();
-  #noticeText = h("span");
-  readonly notice = h("p", { class: "notice-line", role: "status", hidden: true }, this.#noticeText);
-  /** A link replaces the work without asking, so neither another notice nor a reload removes this one. */
-  readonly linkNotice = h(
-    "p",
-    { class: "notice-line from-link", role: "status", hidden: showsFolder() || !rememberedInTab()[linkNoticeKey] },
-    `This code came from a link. ${previousWork} `,
-    button("Restore it", () => void this.#undoLink()),
-    " ",
-    button("Dismiss", () => this.#showLinkNotice(false)),
-  );
 
   constructor(
     readonly model: Model,
     readonly lab: Pick<Lab, "starts" | "services" | "tests">,
-    readonly editor: CodeEditor,
-    readonly reader: Reader,
+    tab: Tab,
   ) {
-    // Browsers discard hidden tabs, so the cursor is stored, too.
-    document.addEventListener("visibilitychange", () => void this.#persist(document.hidden));
-    for (const type of ["focus", "blur"]) window.addEventListener(type, () => void this.#persist());
-    window.addEventListener("pagehide", () => {
-      this.#channel?.close();
-      this.#channel = undefined;
-      if (!showsFolder() && !model.files.empty) stash({ work: this.#work, known: this.#sync.known });
-      if (this.#saveTimer) void this.#persist();
+    this.#tab = tab;
+    this.#store = tab.openStore(
+      (hasCopy) => this.#reportLoss(hasCopy),
+      () => this.#sync.known.firstSave !== undefined,
+    );
+    this.#sync = new Sync(this.#store, {
+      work: () => this.#work,
+      show: (files, stored) => this.#takeOver(files, stored),
+      endedSitting: (stored) => endedSitting(stored, lab),
+      versionsAdded: () => this.#announceVersions(),
     });
-    window.addEventListener("pageshow", ({ persisted }) => persisted && this.#listen());
     model.files.changed.on(() => this.#changed());
     model.runs.ended.on(() => this.#changed());
     model.gaps.changed.on(() => this.#changed());
@@ -126,7 +104,7 @@ export class Workspace {
   get #work(): Work {
     const { files, runs, gaps } = this.model;
     return {
-      files: this.editor.edited,
+      files: this.#tab.editedFiles(),
       open: files.open,
       service: files.service,
       results: runs.results,
@@ -137,15 +115,9 @@ export class Workspace {
     };
   }
 
-  /**
-   * Loads and shows the stored work. Resolves to true on the first visit. For a served folder, `reloaded` is called
-   * whenever the folder's files change.
-   */
-  async open(reloaded: () => void): Promise<boolean> {
-    if (showsFolder()) {
-      await this.#follow(reloaded);
-      return false;
-    }
+  /** Loads and shows the stored work. Resolves to true on the first visit. */
+  async open(): Promise<boolean> {
+    if (rememberedInTab()[linkNoticeKey]) this.#showLinkNotice(true);
     try {
       const left = stashed();
       if (left) {
@@ -158,7 +130,7 @@ export class Workspace {
         this.#show(stored);
         this.#sync.setBase(stored.files, stored);
       }
-      if (left) await this.#persist();
+      if (left) await this.persist();
       await this.#loadVersions();
     } catch (error) {
       this.#reportStorageError(error);
@@ -170,10 +142,25 @@ export class Workspace {
       this.#sync.setBase(files.list);
     }
     this.#uneditedText = files.text;
-    this.#listen();
-    const isFresh = await this.#startAfresh();
-    window.addEventListener("storage", () => void this.#startAfresh());
-    return first || isFresh;
+    this.#isOpen = true;
+    return (await this.#startAfresh()) || first;
+  }
+
+  /** Call it when the page is closed or left. There may be no time for a transaction after that. */
+  unload(): void {
+    this.#isOpen = false;
+    if (!this.#tab.showsFolder && !this.model.files.empty) stash({ work: this.#work, known: this.#sync.known });
+    if (this.#saveTimer) void this.persist();
+  }
+
+  /** Call it when the page returns from the browser's cache. */
+  resume(): void {
+    this.#isOpen = !this.#tab.showsFolder;
+  }
+
+  /** Call it when another tab has changed localStorage. */
+  async followStorage(): Promise<void> {
+    if (this.#isOpen) await this.#startAfresh();
   }
 
   /** Sets the code aside if a new student has chosen to start afresh. Resolves to true if so. */
@@ -191,11 +178,11 @@ export class Workspace {
       return false;
     }
     const words = `You have started afresh. The code of ${codeOf} is under File, Earlier versions.`;
-    this.say(backup === "kept" ? words : "", true);
+    this.notices.say(backup === "kept" ? words : "", true);
     this.model.gaps.restore({ right: {}, chosen: 0 });
-    await this.#persist(true);
+    await this.persist(true);
     noteCodeSetAside();
-    this.#lossNotice?.remove(); // it was about the previous student's work
+    this.notices.setLoss(undefined); // it was about the previous student's work
     this.#isStartingAfresh = false;
     return true;
   }
@@ -211,7 +198,7 @@ export class Workspace {
 
   /** Schedules a save. */
   #changed(): void {
-    if (!this.#saveTimer && !this.folder) this.#saveTimer = window.setTimeout(() => void this.#persist(), saveAfter);
+    if (!this.folder) this.#saveTimer ??= setTimeout(() => void this.persist(), saveAfter);
   }
 
   /** Replaces all files, unless they cannot be kept as an earlier version. */
@@ -242,7 +229,7 @@ export class Workspace {
     const { files, gaps } = this.model,
       folders = this.#servicesBesides(given);
     const kept = () => {
-      const { edited } = this.editor,
+      const edited = this.#tab.editedFiles(),
         services = edited.filter(({ name }) => folders.includes(files.folderOf(name))),
         needed = packagesImportedBy(services, edited),
         isMissing = (folder: string) => !given.some(({ name }) => folderOf(name) === folder);
@@ -256,7 +243,7 @@ export class Workspace {
     if (backup === "refused") return backup;
     if (folders.includes(files.folder)) gaps.resume("");
     if (folders.includes(files.service)) files.activate(serviceIn(given, files.services));
-    if (folders.length + notes.length > 0) this.#sayKept([this.notice.textContent, ...notes].join(" "), folders);
+    if (folders.length + notes.length > 0) this.#sayKept([this.notices.current?.words, ...notes].join(" "), folders);
     void gaps.checkOpened(given);
     return backup;
   }
@@ -269,17 +256,12 @@ export class Workspace {
     return files.services.filter((folder) => has(files.list, folder) && !has(given, folder));
   }
 
-  /** Shows a notice that the student needs time to read. Empty words remove the notice. */
-  sayUntilDismissed(words: string): void {
-    const dismiss = button("Dismiss", () => this.say(""));
-    this.say(words, false, " ", dismiss);
-  }
-
   /** Shows a notice, and offers to remove the kept services, which may not fit the new Raft. */
   #sayKept(words: string, folders: readonly string[]): void {
-    if (folders.length === 0) return this.sayUntilDismissed(words);
+    if (folders.length === 0) return this.notices.sayUntilDismissed(words);
     const list = new Intl.ListFormat("en").format(folders.map((folder) => `${folder}/`));
-    const others = () => this.editor.edited.filter(({ name }) => !folders.includes(this.model.files.folderOf(name)));
+    const others = () =>
+      this.#tab.editedFiles().filter(({ name }) => !folders.includes(this.model.files.folderOf(name)));
     const remove = async () => {
       const rest = () => ({ files: others(), gaps: this.model.gaps.kept.known });
       const linked = this.#linked;
@@ -287,13 +269,11 @@ export class Workspace {
       this.#linked = linked;
       await this.model.gaps.checkOpened(others());
     };
-    const keep = button("Keep them", () => this.say(""));
-    this.say(
-      `${words} Your files in ${list} were kept. `,
+    this.notices.say(
+      `${words} Your files in ${list} were kept.`,
       false,
-      keep,
-      " ",
-      button("Remove them", () => void remove()),
+      { ...this.notices.dismiss, label: "Keep them" },
+      { label: "Remove them", run: remove },
     );
   }
 
@@ -304,7 +284,7 @@ export class Workspace {
   }
 
   async openLink(given: GivenFiles): Promise<Backup> {
-    if (showsFolder()) {
+    if (this.#tab.showsFolder) {
       this.#keepFolder();
       return "not needed";
     }
@@ -324,12 +304,8 @@ export class Workspace {
 
   /** Says that a link's code was not opened. The notice for the folder's next save must not replace this one. */
   #keepFolder(): void {
-    const words = `The link has other code than ${this.folder}. This page keeps showing and testing your files. `;
-    this.linkNotice.replaceChildren(
-      words,
-      button("Dismiss", () => this.#showLinkNotice(false)),
-    );
-    this.linkNotice.hidden = false;
+    const words = `The link has other code than ${this.folder}. This page keeps showing and testing your files.`;
+    this.notices.sayOfLink(words, { label: "Dismiss", run: () => this.#showLinkNotice(false) });
   }
 
   /** Brings back the student's own code in each folder that links have replaced. */
@@ -342,7 +318,7 @@ export class Workspace {
       // An older version of this page kept no record of its link.
       const isOwn = ({ at, why }: Version) => (linked[folder] ? at === linked[folder].own : why === beforeLink),
         version = this.versions.find(isOwn);
-      if (!version) return this.say("That version is no longer among File, Earlier versions.");
+      if (!version) return this.notices.say("That version is no longer among File, Earlier versions.");
       const earlier = await this.#filesOf(version);
       if (!earlier) return;
       own.push(...earlier.filter(({ name }) => !linked[folder] || files.folderOf(name) === folder));
@@ -355,68 +331,49 @@ export class Workspace {
     await this.#restoreFiles({ files: [...own, ...others], gaps: known });
   }
 
+  /** A link replaces the work without asking, so neither another notice nor a reload removes this one. */
   #showLinkNotice(shown: boolean): void {
-    this.linkNotice.hidden = !shown;
+    this.notices.sayOfLink(
+      shown ? `This code came from a link. ${previousWork}` : "",
+      { label: "Restore it", run: () => this.#undoLink() },
+      { label: "Dismiss", run: () => this.#showLinkNotice(false) },
+    );
     rememberInTab(linkNoticeKey, shown ? "shown" : "");
   }
 
-  /** Resumes a service, or goes to one of its gaps. A service that the student does not have yet is added beside the
-   * other files. */
-  async openService(folder: string, gap?: number): Promise<void> {
-    const { files, gaps } = this.model;
-    if (!files.present.includes(folder) && !files.readOnly) {
-      const recovered = await this.#recoverService(folder);
-      if (!files.present.includes(folder)) this.#putService(folder, recovered ?? this.lab.services[folder]!.files);
-      if (recovered) this.say("Your earlier work on this part was restored from File, Earlier versions.", true);
-    }
-    if (gap) gaps.go(gap);
-    else gaps.resume(folder);
-    const steps = gaps.stepsIn(folder);
-    if (steps.length === 0 || steps.some(({ answered }) => answered) || this.#introduced.has(folder)) return;
-    this.#introduced.add(folder);
-    showIntroduction(folder);
-  }
-
-  /** Follows the lab's links to a gap (#gap=12) or to a part (#part=E). It never replaces a file. */
-  async goTo(gap: number, part: string | undefined): Promise<void> {
-    const { services } = this.lab;
-    const { gaps, debug } = this.model;
-    const folder = guidedServices(services).find((service) => service.part === part)?.folder;
-    if ((gap > 0 || part) && debug.active) debug.close();
-    if (folder) await this.openService(folder);
-    else if (folderOfGap(services, gap)) await this.openService(folderOfGap(services, gap), gap);
-    else if (gaps.stepsIn("").some(({ number }) => number === gap)) gaps.go(gap);
-    else if (gap > 0) this.say(`Your Raft has no gap ${gap}, so continue with your own code.`, true);
-    else if (part) gaps.goToPart(part);
+  /** Adds a service beside the other files. */
+  async addService(folder: string): Promise<void> {
+    const recovered = await this.#recoverService(folder);
+    if (!this.model.files.present.includes(folder))
+      this.#putService(folder, recovered ?? this.lab.services[folder]!.files);
+    if (recovered) this.notices.say("Your earlier work on this part was restored from File, Earlier versions.", true);
   }
 
   /** Returns the files of a service that an older version of this page set aside when it opened another service. */
   async #recoverService(folder: string): Promise<SourceFile[] | undefined> {
     const version = displacedService(this.versions, folder);
-    const files = version && (await this.reader.readText(version.archive).catch(() => undefined));
+    const files = version && (await this.#tab.readArchive(version.archive).catch(() => undefined));
     return files?.filter(({ name }) => name.startsWith(`${folder}/`));
   }
 
   /** Sets the files of one service. All other files keep their text and their undo history. */
   #putService(folder: string, given: readonly SourceFile[]): void {
-    const others = this.editor.edited.filter(({ name }) => !given.some((file) => file.name === name));
+    const others = this.#tab.editedFiles().filter(({ name }) => !given.some((file) => file.name === name));
     const kept = others.filter(
       ({ name }) => !this.model.files.present.includes(folder) || !name.startsWith(`${folder}/`),
     );
     this.model.files.replace([...kept, ...given], given[0]!.name);
   }
 
-  /** Resets a service to its starter files, or adds those files if the student does not have the service yet. */
-  async startService(folder: string): Promise<void> {
-    if (this.model.files.present.includes(folder)) {
-      const part = partOf(this.lab.services, folder),
-        backup = await this.keepVersion(`before part ${part} was reset`);
-      if (backup === "refused") return;
-      this.#putService(folder, this.lab.services[folder]!.files);
-      for (const test of this.model.runs.ofService(folder)) test.clear();
-      this.#sayReplaced(`Part ${part} was reset.`, backup);
-    }
-    await this.openService(folder);
+  /** Resets a service to its starter files. */
+  async resetService(folder: string): Promise<Backup> {
+    const part = partOf(this.lab.services, folder),
+      backup = await this.keepVersion(`before part ${part} was reset`);
+    if (backup === "refused") return backup;
+    this.#putService(folder, this.lab.services[folder]!.files);
+    for (const test of this.model.runs.ofService(folder)) test.clear();
+    this.#sayReplaced(`Part ${part} was reset.`, backup);
+    return backup;
   }
 
   /** Stores the current files as an earlier version. Whatever overwrites or deletes work must wait for this. */
@@ -430,11 +387,10 @@ export class Workspace {
         if (archive === files.text) return "kept"; // otherwise an edit has arrived meanwhile
       }
     } catch (error) {
-      this.say(
+      this.notices.sayFailure(
         `Your files were not changed, because this browser cannot keep a version of them: ${causeOf(error)}. ` +
           "Choose “Save as a file” in the menu, and try again when the storage works.",
       );
-      set(this.notice, "data-state", "failed");
       return "refused";
     }
   }
@@ -447,8 +403,18 @@ export class Workspace {
 
   async #addVersion(version: Version): Promise<void> {
     await this.#store.addVersion({ ...version, gaps: this.model.gaps.kept.known });
-    this.#channel?.postMessage("version");
+    this.stored.emit("version");
     await this.#loadVersions();
+  }
+
+  #announceVersions(): void {
+    void this.refreshVersions();
+    this.stored.emit("version");
+  }
+
+  /** Reads the list of versions again. If that fails, the next version retries. */
+  refreshVersions(): Promise<void> {
+    return this.#loadVersions().catch(() => {});
   }
 
   async #loadVersions(): Promise<void> {
@@ -467,41 +433,21 @@ export class Workspace {
 
   /** Shows the changes since a version. */
   async compare(version: Version): Promise<void> {
-    const files = await this.#filesOf(version),
-      keepVersion = () => this.keepVersion("before changes were reverted");
+    const files = await this.#filesOf(version);
     const reason = version.sitting ? `of ${new Date(version.at).toLocaleString()}` : version.why;
     const since = version.part ? `part ${version.part} passed` : `the version ${reason}`;
-    if (files) showChanges(`Changes since ${since}`, files, this.model.files, keepVersion);
+    if (files) this.compared.emit({ title: `Changes since ${since}`, files });
   }
 
   #filesOf({ archive }: Version): Promise<SourceFile[] | void> {
-    return this.reader
-      .readText(archive)
-      .catch((error: unknown) => this.say(`This version cannot be opened now: ${(error as Error).message}.`));
+    return this.#tab
+      .readArchive(archive)
+      .catch((error: unknown) => this.notices.say(`This version cannot be opened now: ${(error as Error).message}.`));
   }
 
   #sayReplaced(words: string, backup: Backup): void {
     this.#replaced = { at: Date.now(), words };
-    this.say(backup === "kept" ? `${words} ${previousWork}` : words, true);
-  }
-
-  /** Shows a notice. If `passing` is true, the notice disappears after a few seconds. */
-  say(words: string, passing = false, ...more: (Node | string)[]): void {
-    clearTimeout(this.#noticeTimer);
-    if (passing)
-      this.#noticeTimer = window.setTimeout(() => {
-        this.notice.hidden = true;
-      }, noticeDuration);
-    this.#noticeText.replaceChildren(h("span", {}, words), ...more);
-    this.notice.hidden = words === "";
-    set(this.notice, "data-passing", passing);
-    set(this.notice, "data-state", this.#storageFailed ? "failed" : "good");
-  }
-
-  #listen(): void {
-    this.#channel = new BroadcastChannel("tabraft-work");
-    this.#channel.onmessage = ({ data }) =>
-      void (data === "version" ? this.#loadVersions().catch(() => {}) : this.#persist());
+    this.notices.say(backup === "kept" ? `${words} ${previousWork}` : words, true);
   }
 
   /** The work apart from its files, for noticing whether it has changed. */
@@ -511,31 +457,31 @@ export class Workspace {
   }
 
   /** Takes over other tabs' changes, and saves the work if it has changed or `always` is true. */
-  async #persist(always = false): Promise<void> {
+  async persist(always = false): Promise<void> {
     clearTimeout(this.#saveTimer);
-    this.#saveTimer = 0;
+    this.#saveTimer = undefined;
     const { files } = this.model,
       state = this.#state;
-    if (showsFolder() || files.empty) return;
+    if (this.#tab.showsFolder || files.empty) return;
     if (this.#uneditedText !== undefined && files.text !== this.#uneditedText) {
-      this.#uneditedText = undefined; // not before the first edit, because Firefox asks the student
-      navigator.storage?.persist?.().catch(() => {}); // persist() is unavailable over plain HTTP
+      this.#uneditedText = undefined;
+      this.firstEdited.emit();
     }
     const save = () => this.#sync.run(always || state !== this.#storedState);
     try {
       const saved = await save().catch(save); // the transaction of a frozen page is aborted
-      if (this.#channel) stash(null); // unless the page is unloading, the stash is obsolete now
+      if (this.#isOpen) stash(null); // unless the page is unloading, the stash is obsolete now
       if (!saved) return;
       this.#storedState = state;
-      this.#channel?.postMessage("work");
-      if (this.#storageFailed) {
-        this.#storageFailed = false;
-        this.say("");
+      this.stored.emit("work");
+      if (this.notices.isStorageFailing) {
+        this.notices.isStorageFailing = false;
+        this.notices.say("");
       }
       this.#sayConflict(saved);
     } catch (error) {
       this.#reportStorageError(error);
-      this.#saveTimer ||= window.setTimeout(() => void this.#persist(true), retryAfter);
+      this.#saveTimer ??= setTimeout(() => void this.persist(true), retryAfter);
     }
   }
 
@@ -545,7 +491,7 @@ export class Workspace {
       { replaced } = stored;
     if (replaced && replaced.at > (this.#replaced?.at ?? 0)) {
       this.#show({ ...stored, files: merged });
-      this.say(`Another tab has replaced your files. It reported: “${replaced.words}” ${previousWork}`);
+      this.notices.say(`Another tab has replaced your files. It reported: “${replaced.words}” ${previousWork}`);
     } else {
       files.update(merged);
       if (runs.idle && !debug.active && files.text === writeArchive(stored.files))
@@ -559,71 +505,47 @@ export class Workspace {
   #sayConflict({ conflict }: Stored): void {
     if (!conflict || conflict.id === this.#conflict) return;
     this.#conflict = conflict.id;
-    const loading = this.#loadVersions().catch(() => {});
+    const loading = this.refreshVersions();
     const compare = async () => {
       await loading;
       const version = this.versions.find((each) => each.conflict === conflict.id);
       if (version) await this.compare(version);
     };
-    this.say(
-      `Two tabs changed ${conflict.files.join(", ")} at once. The other text is under File, Earlier versions. `,
+    this.notices.say(
+      `Two tabs changed ${conflict.files.join(", ")} at once. The other text is under File, Earlier versions.`,
       false,
-      button("Compare", () => void compare()),
-      " ",
-      button("Dismiss", () => this.say("")),
+      { label: "Compare", run: compare },
+      this.notices.dismiss,
     );
   }
 
   #reportLoss(hasCopy: boolean): void {
-    this.#lossNotice?.remove();
     const hasFiles = !this.model.files.empty;
-    this.#lossNotice = lossNotice(hasCopy ? "restored" : hasFiles ? "open" : "gone", () => this.download());
-    this.linkNotice.after(this.#lossNotice);
-    this.#loadVersions().catch(() => {}); // the next version retries
-    this.#channel?.postMessage("version");
+    this.notices.setLoss(hasCopy ? "restored" : hasFiles ? "open" : "gone");
+    this.#announceVersions();
   }
 
   #reportStorageError(error: unknown): void {
-    this.#storageFailed = true;
+    this.notices.isStorageFailing = true;
     if (error instanceof NewerData) {
-      this.say(
+      this.notices.say(
         `This page cannot open your stored work: ${error.message}. ` +
           "Changes made here are not stored, so choose “Save as a file” before you leave.",
         false,
-        button("Reload", () => location.reload()),
+        { label: "Reload", run: () => this.#tab.reload() },
       );
       return;
     }
     const advice = "Choose “Save as a file” in the menu before you leave.";
-    this.say(`This browser cannot store your work: ${causeOf(error)}. ${advice}`);
-  }
-
-  async #follow(reloaded: () => void): Promise<void> {
-    await new Promise<void>(
-      (resolve) =>
-        void follow<Folder>(at("lab/files"), (now) => {
-          if (!now || now.problem) {
-            this.say(now ? now.problem : "The lab's server is not responding. Is tabraft lab serve still running?");
-            return;
-          }
-          const isFirst = this.folder === "";
-          this.folder = now.folder;
-          servePlan(now.tells ?? []);
-          this.model.files.replace(now.files, this.model.files.open, true);
-          this.say(`Showing the files in ${now.folder}. Edit them in your own editor: every save is compiled here.`);
-          if (isFirst) void this.model.gaps.checkOpened(now.files);
-          resolve();
-          reloaded();
-        }),
-    );
+    this.notices.say(`This browser cannot store your work: ${causeOf(error)}. ${advice}`);
   }
 
   /** Handles Ctrl-S. Students press it all the time, so the notice about automatic saving appears only once. */
   async save(): Promise<void> {
-    await this.#persist();
-    if (this.#storageFailed || this.#explainedSaving) return;
+    await this.persist();
+    if (this.notices.isStorageFailing || this.#explainedSaving) return;
     this.#explainedSaving = true;
-    this.say(
+    this.notices.say(
       this.folder
         ? `This page shows the files in ${this.folder}. Save them in your own editor.`
         : "Your work is saved in this browser automatically. “Save as a file” in the menu makes a copy.",
@@ -634,21 +556,5 @@ export class Workspace {
   /** The text of a saved file. */
   get archive(): string {
     return withGapsNote(this.model.files.text, this.model.gaps.unmarked);
-  }
-
-  download(): void {
-    download(fileName, this.archive, "text/plain");
-    this.say(`Saved. Drop ${fileName} on this page to continue elsewhere, or run: tabraft lab run ${fileName}`, true);
-  }
-
-  /** Copies a link to all files. `run` adds a test and its seed to the link, as in "test=Backup2B&seed=3&". */
-  async copyLink(run = ""): Promise<void> {
-    const { files, gaps } = this.model,
-      known = gaps.unmarked.length > 0 ? `known=${gaps.unmarked.join(",")}&` : "";
-    const link = pack(files.list).then((work) => `${at("lab/")}#${run}${known}work=${work}`);
-    const held = run ? "your files, this test and its seed" : "all of your files";
-    if (await copyWhenReady(link))
-      this.say(`The link is copied. It contains ${held} (${(await link).length} characters).`, true);
-    else this.say("This browser does not allow copying. Save your work as a file instead.");
   }
 }

@@ -3,7 +3,7 @@
 
 import { setMaxListeners } from "node:events";
 import { setImmediate as settle } from "node:timers/promises";
-import { WorkStore, type Version } from "../../../src/lab/workspace/work-store";
+import type { Store, Version } from "../../../src/lab/workspace/work-store";
 import type { Stored } from "../../../src/lab/workspace/stored-work";
 
 /** The characters that Chromium lets a site keep in localStorage. */
@@ -24,7 +24,6 @@ export class Browser {
 export class Page extends EventTarget {
   readonly document = Object.assign(new EventTarget(), {
     hidden: false,
-    createElement: newElement,
     // The models look up only the address of the signaling server.
     querySelectorAll: () => [{ content: "signal" }],
   });
@@ -92,7 +91,6 @@ export function startBrowsers(): void {
     document: () => current.document,
     localStorage: () => current.browser.localStorage,
     sessionStorage: () => current.browser.sessionStorage,
-    navigator: () => ({}),
   };
   for (const [name, get] of Object.entries(ofPage))
     Object.defineProperty(globalThis, name, { get, configurable: true });
@@ -103,45 +101,37 @@ export function startBrowsers(): void {
     setInterval: () => undefined,
     location: { search: "", href: "http://localhost/" },
     addEventListener: (type: string, listener: EventListener) => current.addEventListener(type, listener),
-    BroadcastChannel: class {
-      postMessage() {}
-      close() {}
-    },
-    SVGElement: class {},
-    HTMLOptionElement: class {},
   });
   setMaxListeners(0); // browsers have no such limit
   Date.now = () => epoch + now + current.browser.skew;
   performance.now = () => now;
-  Object.assign(WorkStore.prototype, storeInMemory);
 }
 
-const storeInMemory: Pick<WorkStore, "read" | "update" | "versions" | "addVersion"> = {
+/** The lab's database in the browser of the page that is running. */
+export const storeInMemory: Store = {
   read: async () => structuredClone(current.browser.work),
   update: async (change) => {
     const { browser } = current;
-    browser.work = structuredClone(change(structuredClone(browser.work))?.work) ?? browser.work;
+    const changed = structuredClone(change(structuredClone(browser.work)));
+    browser.work = changed?.work ?? browser.work;
+    browser.versions.unshift(...(changed?.versions ?? []));
   },
   versions: async () => [...current.browser.versions],
   addVersion: async (version) => void current.browser.versions.unshift(version),
 };
 
+/** As in a real Storage, the items are the object's own properties. */
 function newStorage(): Pick<Storage, "getItem" | "setItem" | "removeItem"> {
-  const items = new Map<string, string>();
   const lengthWith = (key: string, value: string) =>
-    [...new Map(items).set(key, value)].reduce((sum, item) => sum + item[0].length + item[1].length, 0);
-  return {
-    getItem: (key) => items.get(key) ?? null,
-    setItem: (key, value) => {
+    Object.entries({ ...items, [key]: value }).reduce((sum, item) => sum + item[0].length + item[1].length, 0);
+  const methods = {
+    getItem: (key: string) => items[key] ?? null,
+    setItem: (key: string, value: string) => {
       if (lengthWith(key, value) > storageQuota) throw new Error("the quota is exceeded");
-      items.set(key, value);
+      items[key] = value;
     },
-    removeItem: (key) => void items.delete(key),
+    removeItem: (key: string) => void delete items[key],
   };
-}
-
-/** Returns an element that ignores what is done to it. The lab's workspace needs some for its notices. */
-function newElement(): object {
-  const methods = ["append", "replaceChildren", "addEventListener", "hasAttribute", "getAttribute", "setAttribute"];
-  return Object.fromEntries(methods.map((name) => [name, () => undefined]));
+  const items: Record<string, string> = Object.create(methods) as Record<string, string>;
+  return items as unknown as Storage;
 }

@@ -2,11 +2,9 @@
 // do, but draw nothing, and send their messages without encryption.
 
 import { remembered } from "../../../src/platform/web-storage";
-import type { CodeEditor } from "../../../src/lab/editor/code-editor";
+import { Navigation } from "../../../src/lab/gaps/navigation";
 import { recordProgress } from "../../../src/lab/gaps/progress";
-import { Model } from "../../../src/lab/model";
-import type { Reader } from "../../../src/lab/workspace/reader";
-import { Workspace } from "../../../src/lab/workspace/workspace";
+import type { Workspace } from "../../../src/lab/workspace/workspace";
 import { Emitter } from "../../../src/ui/emitter";
 import { noted, noteWork, progress } from "../../../src/ui/progress";
 import { Activities } from "../../../src/class/teacher/activities";
@@ -21,7 +19,7 @@ import { progressValues, type Member, type TeacherMessage } from "../../../src/c
 import { Roster } from "../../../src/class/model/roster";
 import { newClass, readClass, writeClass } from "../../../src/class/teacher/storage";
 import { Browser, later, Page } from "./browsers";
-import { lab, newTools } from "./small-lab";
+import { lab, newWorkspace } from "./small-lab";
 
 export const lessonNumbers = [1, 2, 3];
 export const course = courseOf(
@@ -143,17 +141,16 @@ export class Device {
   go(place: string): void {
     if (isInLab(place) !== isInLab(this.place)) return this.open(place, place);
     this.place = this.#link = place;
-    if (isInLab(place)) void this.lab?.goTo(numberOf(place), undefined);
+    if (isInLab(place)) void (this.lab && new Navigation(this.lab).goTo(numberOf(place), undefined));
     else later(this.page, loadTime, () => noteWork(place));
   }
 
   async #startLab(): Promise<void> {
-    const model = new Model(lab, newTools());
-    const editor = Object.defineProperty({}, "edited", { get: () => model.files.list }) as CodeEditor;
-    this.lab = new Workspace(model, lab, editor, {} as Reader);
-    if (await this.lab.open(() => undefined)) model.gaps.go(1);
+    this.lab = newWorkspace();
+    const { model } = this.lab;
+    if (await this.lab.open()) model.gaps.go(1);
     recordProgress(model);
-    await this.lab.goTo(numberOf(this.#link), undefined);
+    await new Navigation(this.lab).goTo(numberOf(this.#link), undefined);
     await model.warmUp();
   }
 

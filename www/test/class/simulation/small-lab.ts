@@ -2,8 +2,11 @@
 // and its test passes if it and all earlier gaps are "right".
 
 import type { Problem, SourceFile } from "../../../src/coursework/source";
-import type { Dependencies } from "../../../src/lab/model";
+import { Model, type Dependencies } from "../../../src/lab/model";
+import type { Store } from "../../../src/lab/workspace/work-store";
+import { Workspace } from "../../../src/lab/workspace/workspace";
 import type { RunRequest } from "../../../src/coursework/protocol";
+import { storeInMemory } from "./browsers";
 
 export type Answer = "open" | "wrong" | "right";
 export const gapNumbers = [1, 2, 3];
@@ -55,8 +58,25 @@ function resultOf(program: string, { rows, test }: RunRequest): { what: "rows" |
   return { what: "result", json: JSON.stringify({ line: "", text: "", digest: "", ...verdict }) };
 }
 
+/** Returns the lab of the page that is running. It is not open yet. */
+export function newWorkspace(store: Store = storeInMemory): Workspace {
+  const model = new Model(lab, newTools());
+  const workspace = new Workspace(model, lab, {
+    openStore: () => store,
+    editedFiles: () => model.files.list,
+    readArchive: async (text) => [...text.matchAll(/^-- (.+) --\n((?:(?!-- ).*\n)*)/gm)].map(fileIn),
+    reload: () => undefined,
+    showsFolder: false,
+  });
+  addEventListener("pagehide", () => workspace.unload());
+  addEventListener("storage", () => void workspace.followStorage());
+  return workspace;
+}
+
+const fileIn = ([, name, text]: RegExpMatchArray): SourceFile => ({ name: name!, text: text! });
+
 /** Returns the tools of one page. Loading, compiling and running take virtual time. */
-export function newTools(): Dependencies {
+function newTools(): Dependencies {
   const sleep = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms));
   let program = "";
   return {

@@ -1,0 +1,105 @@
+// The lab's workspace in simulated tabs, whose transactions take time and end with their page.
+
+import assert from "node:assert/strict";
+import { beforeEach, test } from "node:test";
+
+import type { Notice } from "../../src/lab/workspace/notices";
+import type { Store } from "../../src/lab/workspace/work-store";
+import type { Workspace } from "../../src/lab/workspace/workspace";
+import { startAfresh } from "../../src/ui/progress";
+import { Browser, later, now, Page, runUntil, startBrowsers, storeInMemory } from "../class/simulation/browsers";
+import { fileName, lab, newWorkspace } from "../class/simulation/small-lab";
+
+const transactionTime = 20;
+const wait = (ms = 2000) => runUntil(now + ms);
+
+let browser: Browser;
+let isFull: boolean;
+beforeEach(() => {
+  startBrowsers();
+  [browser, isFull] = [new Browser(), false];
+});
+
+const slowly = <T>(run: () => Promise<T>) => new Promise((done) => setTimeout(done, transactionTime)).then(run);
+const store: Store = {
+  ...storeInMemory,
+  update: (change) => slowly(() => storeInMemory.update(change)),
+  addVersion: (version) => (isFull ? Promise.reject(new Error("full")) : storeInMemory.addVersion(version)),
+};
+
+class Tab {
+  page!: Page;
+  workspace!: Workspace;
+  #session = new Browser().sessionStorage;
+
+  /** Loads a page, in place of any that the tab has had. */
+  async load(): Promise<this> {
+    this.page = new Page(Object.assign(browser, { sessionStorage: this.#session }));
+    await this.do(() => (this.workspace = newWorkspace(store)).open());
+    return this;
+  }
+
+  /** Runs a function in the page, and lets some time pass. */
+  do(action: (workspace: Workspace) => unknown, ms?: number): Promise<void> {
+    Object.assign(browser, { sessionStorage: this.#session });
+    later(this.page, 0, () => action(this.workspace));
+    return wait(ms);
+  }
+
+  write(name: string, text: string, ms?: number): Promise<void> {
+    return this.do(({ model }) => model.files.write(name, `${text}\n`), ms);
+  }
+
+  close(): Promise<void> {
+    return this.do(() => this.page.close(), 0);
+  }
+
+  press(notice: Notice | undefined, label: string): Promise<void> {
+    const action = notice?.more.find((part) => typeof part !== "string" && part.label === label);
+    assert.ok(typeof action === "object" && "run" in action, `there is no button ${label}`);
+    return this.do(() => action.run());
+  }
+
+  read(name = fileName): string | undefined {
+    return this.workspace.model.files.read(name)?.trim();
+  }
+}
+
+const linkTo = (text: string) => ({ files: [{ name: fileName, text: `${text}\n` }] });
+
+test("after any number of links and a reload, one button brings back the student's own code", async () => {
+  const tab = await new Tab().load();
+  await tab.write(fileName, "mine");
+  for (const text of ["first", "second"]) await tab.do((workspace) => workspace.openLink(linkTo(text)));
+  await tab.close();
+  await tab.load();
+  assert.equal(tab.read(), "second");
+  await tab.press(tab.workspace.notices.link, "Restore it");
+  assert.deepEqual([tab.read(), tab.workspace.notices.link], ["mine", undefined]);
+});
+
+test("files of which no version can be kept are not replaced", async () => {
+  const tab = await new Tab().load();
+  await tab.write(fileName, "mine");
+  isFull = true;
+  await tab.do((workspace) => workspace.startOver(0));
+  const { failed, words } = tab.workspace.notices.current!;
+  assert.deepEqual([tab.read(), failed], ["mine", true]);
+  assert.match(words, /cannot keep a version/);
+});
+
+test("a notice that only confirms an action disappears", async () => {
+  const tab = await new Tab().load();
+  await tab.do((workspace) => workspace.startOver(0));
+  assert.equal(tab.workspace.notices.current?.words, "You have started over.");
+  await wait(8000);
+  assert.equal(tab.workspace.notices.current, undefined);
+});
+
+test("a fresh start in another tab moves the code into a version", async () => {
+  const tab = await new Tab().load();
+  await tab.write(fileName, "by Mia");
+  await tab.do(() => (startAfresh("Mia"), tab.page.dispatchEvent(new Event("storage"))));
+  assert.deepEqual(tab.workspace.model.files.list, lab.starts[0]!.files);
+  assert.match(tab.workspace.versions[0]!.archive, /by Mia/);
+});
