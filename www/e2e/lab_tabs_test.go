@@ -125,6 +125,20 @@ func TestLabInTwoTabs(t *testing.T) {
 	})
 }
 
+// The closing tab cannot store its edit, because its reads of the database get no answer.
+func TestLastEditOfAClosedTabIsKept(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	site, b := staticFiles(t), startBrowser(t, browserOptions{})
+	other, closing := b.openLab(site), b.openLab(site)
+	closing.writeWord("first")
+	closing.leaveBy(`IDBObjectStore.prototype.get = () => ({}), lab.write("word.go", "package raft // last\n"),
+		location.assign("about:blank")`)
+	other.front()
+	other.waitWord("last")
+	other.waitStored("last")
+}
+
 // Older versions of the page kept one service at a time, and moved the other one into the File menu. Opening the moved
 // service's part of the lab restores its files.
 func TestServiceThatAnOlderPageSetAsideIsRestored(t *testing.T) {

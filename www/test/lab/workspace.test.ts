@@ -103,3 +103,62 @@ test("a fresh start in another tab moves the code into a version", async () => {
   assert.deepEqual(tab.workspace.model.files.list, lab.starts[0]!.files);
   assert.match(tab.workspace.versions[0]!.archive, /by Mia/);
 });
+
+// A save begins 500 ms after an edit, so these pauses end before it, during its transaction, and after it.
+for (const pause of [0, 150, 510, 900]) {
+  for (const other of ["no other tab", "a tab that is told", "a frozen tab"]) {
+    test(`an edit ${pause} ms before its tab closes is kept, beside ${other}`, async () => {
+      const beside = other === "no other tab" ? undefined : await new Tab().load();
+      const closing = await new Tab().load();
+      await closing.write(fileName, "last edit", pause);
+      await closing.close();
+      if (other === "a tab that is told")
+        await beside!.do((workspace) => (workspace.followStorage(), workspace.persist()));
+      await beside?.write("notes.go", "later edit");
+      if (beside) assert.equal(beside.read(), "last edit");
+      await beside?.close();
+      const next = await new Tab().load();
+      assert.deepEqual([next.read(), next.read("notes.go")], ["last edit", beside && "later edit"]);
+      assert.deepEqual(browser.versions, []);
+      assert.doesNotMatch(Object.keys(browser.localStorage).join(), /unsaved/);
+    });
+  }
+}
+
+test("if another tab has changed the same file, a closed tab's edit and that change are both kept", async () => {
+  const [beside, closing] = [await new Tab().load(), await new Tab().load()];
+  await closing.write(fileName, "last edit", 0);
+  await beside.write(fileName, "other edit", 0);
+  await closing.close();
+  await wait();
+  const kept = [beside.read(), ...beside.workspace.versions.map(({ archive }) => archive)].join();
+  assert.ok(kept.includes("last edit") && kept.includes("other edit"), kept);
+  assert.match(beside.workspace.notices.current!.words, /Two tabs changed raft.go/);
+});
+
+test("a closed tab that is reopened does not take back what was written after its last edit", async () => {
+  const [beside, closing] = [await new Tab().load(), await new Tab().load()];
+  await closing.write(fileName, "last edit", 0);
+  await closing.close();
+  await beside.do((workspace) => workspace.followStorage());
+  assert.equal(beside.read(), "last edit");
+  await beside.write(fileName, "last edit, continued");
+  await closing.load();
+  assert.deepEqual([closing.read(), browser.versions], ["last edit, continued", []]);
+});
+
+test("the last edit of a student who has left goes into the version, and not to the next student", async () => {
+  const closing = await new Tab().load();
+  await closing.write(fileName, "by Mia", 0);
+  await closing.do(() => (closing.page.close(), startAfresh("Mia")));
+  const { workspace } = await new Tab().load();
+  assert.deepEqual(workspace.model.files.list, lab.starts[0]!.files);
+  assert.match(workspace.versions[0]!.archive, /by Mia/);
+});
+
+test("a damaged copy of a closed tab's edits stops no save", async () => {
+  browser.localStorage.setItem("tabraft.unsaved.1", JSON.stringify({ work: {}, known: { left: {} } }));
+  const tab = await new Tab().load();
+  await tab.write(fileName, "mine");
+  assert.deepEqual([browser.work?.files[0]?.text, tab.workspace.notices.current], ["mine\n", undefined]);
+});

@@ -62,8 +62,7 @@ export class Sync {
    * Takes over the changes of other tabs, and stores this page's. With `always`, it stores the work even if no file has
    * changed. Resolves to the work that it has stored, if any.
    */
-  async run(always: boolean): Promise<Stored | undefined> {
-    const id = Math.random();
+  async run(always: boolean, id = Math.random()): Promise<Stored | undefined> {
     let saved: Stored | undefined;
     const versions: Version[] = [];
     await this.store.update((stored) => {
@@ -102,7 +101,8 @@ export class Sync {
   }
 
   #base(stored: Stored, mine: readonly SourceFile[]): readonly SourceFile[] {
-    const { page, text, base, firstSave, pending } = this.known;
+    const { page, text, base, firstSave, pending, left } = this.known;
+    if (left && stored.saves.includes(left.id)) return left.files;
     if (pending && stored.saves.includes(pending.id)) return pending.files;
     if (firstSave !== undefined && stored.firstSave && stored.firstSave !== firstSave) return [];
     if (base) return base;

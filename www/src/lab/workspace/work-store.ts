@@ -3,7 +3,8 @@
 //   "now"             Stored, the work
 //   ["version", at]   Version, at in ms since 1970
 //
-// A page that is unloading has no time for a transaction, so it stashes its work in sessionStorage.
+// A page that is unloading has no time for a transaction, so it stashes its work in sessionStorage. Edits that are not
+// stored yet also go to the other tabs: see unsaved.ts.
 //
 // Several tabs can edit at once: see sync.ts. If the browser deletes the database, a copy stands in for "now": see
 // spare-copy.ts.
@@ -62,6 +63,8 @@ export interface Known {
   firstSave?: number;
   /** A save whose outcome is not known yet. */
   pending?: { id: number; files: readonly SourceFile[] };
+  /** The save that the page has left to another one when it unloaded: see unsaved.ts. */
+  left?: { id: number; files: SourceFile[] };
 }
 
 /** The work of a page that has unloaded. */

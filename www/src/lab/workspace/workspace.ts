@@ -16,8 +16,9 @@ import { folderOf, type SourceFile } from "../../coursework/source";
 import { withGapsNote, writeArchive } from "./work";
 import { endedSitting } from "./sittings";
 import { Sync } from "./sync";
+import { leaveUnsaved, storeUnsaved, unsavedKeys } from "./unsaved";
 import { fileOfMake } from "./whole-raft";
-import { type Backup, fromLink, stash, stashed, type Store, type Version } from "./work-store";
+import { type Backup, fromLink, stash, stashed, type Stash, type Store, type Version } from "./work-store";
 import type { Stored, Work } from "./stored-work";
 import type { Lab } from "../../coursework/protocol";
 
@@ -141,6 +142,7 @@ export class Workspace {
       files.replace(this.lab.starts[0]!.files);
       this.#sync.setBase(files.list);
     }
+    if (unsavedKeys().length > 0) await this.persist();
     this.#uneditedText = files.text;
     this.#isOpen = true;
     return (await this.#startAfresh()) || first;
@@ -149,7 +151,15 @@ export class Workspace {
   /** Call it when the page is closed or left. There may be no time for a transaction after that. */
   unload(): void {
     this.#isOpen = false;
-    if (!this.#tab.showsFolder && !this.model.files.empty) stash({ work: this.#work, known: this.#sync.known });
+    const { files } = this.model;
+    if (this.#tab.showsFolder || files.empty) return;
+    const left: Stash = { work: this.#work, known: this.#sync.known };
+    // Without a working database, which the student has been told, such copies would only pile up.
+    if (files.text !== left.known.text && !this.notices.isStorageFailing) {
+      left.known.left = { id: Math.random(), files: files.list };
+      leaveUnsaved(left);
+    }
+    stash(left);
     if (this.#saveTimer) void this.persist();
   }
 
@@ -160,7 +170,9 @@ export class Workspace {
 
   /** Call it when another tab has changed localStorage. */
   async followStorage(): Promise<void> {
-    if (this.#isOpen) await this.#startAfresh();
+    if (!this.#isOpen) return;
+    if (unsavedKeys().length > 0) await this.persist();
+    await this.#startAfresh();
   }
 
   /** Sets the code aside if a new student has chosen to start afresh. Resolves to true if so. */
@@ -469,6 +481,8 @@ export class Workspace {
     }
     const save = () => this.#sync.run(always || state !== this.#storedState);
     try {
+      // If a closed tab's edits cannot be stored, they wait for the next save, and do not hold up this one.
+      for (const key of unsavedKeys()) await this.#storeUnsaved(key).catch(() => {});
       const saved = await save().catch(save); // the transaction of a frozen page is aborted
       if (this.#isOpen) stash(null); // unless the page is unloading, the stash is obsolete now
       if (!saved) return;
@@ -483,6 +497,11 @@ export class Workspace {
       this.#reportStorageError(error);
       this.#saveTimer ??= setTimeout(() => void this.persist(true), retryAfter);
     }
+  }
+
+  async #storeUnsaved(key: string): Promise<void> {
+    await storeUnsaved(key, this.#store, this.#sync.page);
+    this.stored.emit("work");
   }
 
   /** Shows the files after a merge with another tab's work. This tab keeps its open file, its gap and its test. */
