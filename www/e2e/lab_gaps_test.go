@@ -40,6 +40,22 @@ func TestEveryGapOnASmallLaptop(t *testing.T) {
 	}
 }
 
+func TestGapLosesItsTickWhileItsFunctionIsBrokenOrGone(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
+	tb.replaceInFiles(`/grant := .*/`,
+		"grant := args.Term == rf.currentTerm && (rf.votedFor == nobody || rf.votedFor == args.CandidateId)")
+	tb.replaceInFiles(`"rf.currentTerm = term\n"`, "rf.currentTerm, rf.votedFor, rf.role = term, nobody, Follower\n")
+	tb.find(".gaps").button("2").click()
+	tb.find(".controls").button("Check gap 2").click()
+	tb.find(".chapters").within(labBuildTimeout).wantText("Raft 2/9")
+	tb.replaceInFiles(`"if term <= rf.currentTerm"`, "if term < rf.currentTerm")
+	tb.find(".controls .run").click()
+	tb.find(".rows[data-state=wrong] h2").within(labBuildTimeout).wantText("Gap 2")
+	tb.waitGaps("✓ When to vote, 2 A new term")
+}
+
 // A student checks the first gap before any edit, crashes in it, deletes all comments, and continues in other browsers.
 func TestGapsOfAStudentWhoLeavesThePath(t *testing.T) {
 	tier.Browser(t)

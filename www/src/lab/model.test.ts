@@ -511,16 +511,18 @@ test("an exit or an endless recursion fails the case that was running, and says 
   }
 });
 
-test("a gap is not blamed for a bug in given code, but still for its own", async () => {
+test("a gap is not blamed for a bug in given code, but still for its own, also above its comment", async () => {
   const answers = (program: string) => (program.includes("bug()") ? [{ gap: 1, rows: [{ you: "no" }] }] : undefined);
   const { model } = setUp((_, program) => answers(program) ?? caseAnswers(program), undefined, help);
-  const isTicked = async (vote: string) => {
-    model.files.write("election.go", given[0]!.text.replace("false", vote).replace("{\n", "{\n\tbug()\n"));
+  const isTicked = async (vote: string, inOwn: string, inOther: string) => {
+    model.files.write("election.go", given[0]!.text.replace("false", vote).replace("{\n", `{\n\t${inOwn}\n`));
+    model.files.write("leader.go", given[1]!.text.replace("{\n", `{\n\t${inOther}\n`));
     await model.builds.build();
     await settle();
     return model.gaps.steps()[0]!.done;
   };
-  assert.deepEqual([await isTicked("yes"), await isTicked("half")], [true, false]);
+  assert.deepEqual([await isTicked("yes", "", "bug()"), await isTicked("half", "", "bug()")], [true, false]);
+  assert.deepEqual([await isTicked("yes", "print()", "bug()"), await isTicked("yes", "bug()", "")], [true, false]);
 });
 
 test("a gap is not blamed for a case that panics in a later gap", async () => {

@@ -1,5 +1,5 @@
 // Runs the cases of gaps. A gap must not fail for a bug elsewhere. So the cases of a service may have to run on the
-// reference Raft, whose variables they set, and those of any gap with the given functions as they were.
+// reference Raft, whose variables they set, and those of any gap with the other given functions as they were.
 
 import type { Builds } from "../compile/builds";
 import type { SourceFile } from "../../coursework/source";
@@ -54,12 +54,25 @@ export class CaseRunner {
       const first = answers.find((found) => found.gap === gap.number);
       return first && !this.#areRight(first) && run.isShown(gap) && list.mayBeAnswered(gap);
     });
-    const restored = failing.length > 0 && withGivenFunctions(files, this.starterFiles);
-    if (!restored) return answers;
-    const onTextbook = failing.every((gap) => run.isOfService(gap));
-    // If this build fails, the answers of the student's own program still stand.
-    const asGiven = await this.builds.onVariant(restored, onTextbook, ask(failing)).catch(() => undefined);
-    return [...(asGiven ?? []).filter((found) => this.#areRight(found)), ...answers];
+    for (const { restored, gaps: some } of this.#withGivenFunctions(files, failing)) {
+      const onTextbook = some.every((gap) => run.isOfService(gap));
+      // If this build fails, the answers of the student's own program still stand.
+      const asGiven = await this.builds.onVariant(restored, onTextbook, ask(some)).catch(() => undefined);
+      answers.unshift(...(asGiven ?? []).filter((found) => this.#areRight(found)));
+    }
+    return answers;
+  }
+
+  /** Returns the files on which each gap gets a second try. Gaps that need the same files share a build. */
+  #withGivenFunctions(files: readonly SourceFile[], gaps: readonly Gap[]): { restored: SourceFile[]; gaps: Gap[] }[] {
+    const builds = new Map<string, { restored: SourceFile[]; gaps: Gap[] }>();
+    for (const gap of gaps) {
+      const restored = withGivenFunctions(files, this.starterFiles, gap.within);
+      if (!restored) continue;
+      const text = JSON.stringify(restored);
+      builds.set(text, { restored, gaps: [...(builds.get(text)?.gaps ?? []), gap] });
+    }
+    return [...builds.values()];
   }
 
   #areRight({ gap, rows }: GapAnswers): boolean {
