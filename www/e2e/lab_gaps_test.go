@@ -84,7 +84,11 @@ func TestGapsOfAStudentWhoLeavesThePath(t *testing.T) {
 		func(other *tab) { other.leaveBy(fmt.Sprintf(`location.assign(%q)`, link)) },
 	} {
 		other := startBrowser(t, browserOptions{}).openLab(site)
+		other.eval(`void new MutationObserver(() => (window.saidChecking ||=
+			document.querySelector(".chapters").textContent.includes("Raft checking"))
+		).observe(document.querySelector(".chapters"), { subtree: true, childList: true })`, nil)
 		open(other)
+		waitTrue(t, other, "the word that the answers are being checked", loadTimeout, `window.saidChecking === true`)
 		other.find(".rows[data-state=wrong] h2").within(labBuildTimeout).wantText("Gap 2: 2 of 5 cases fail.")
 		other.waitGaps("✓ When to vote, 2 A new term, 3 Count the votes")
 		wantReadable(t, other, "lab, opened work")

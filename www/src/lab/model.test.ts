@@ -401,6 +401,17 @@ test("opened work is checked in every folder, and opens at its first unsolved ga
   }
 });
 
+test("opened answers await their check in each folder that has some, until it has ended", async () => {
+  const { model, saying, open } = withCases();
+  const waiting = () => ["", "kvraft", "shardkv1"].map((folder) => model.gaps.awaitsCheck(folder));
+  const checked = open([saying(1, "yes"), saying(2, "no"), ...lab.services.kvraft.files, saying(4, "yes")]);
+  assert.deepEqual(waiting(), [true, false, true]);
+  await checked;
+  assert.deepEqual(waiting(), [false, false, false]);
+  await open([saying(1, "wrong"), given[1]!]); // it does not compile
+  assert.deepEqual(waiting(), [false, false, false]);
+});
+
 test("opening the starter files builds nothing, and the check of other work does not move a busy student", async () => {
   const { model, compiled, saying, open } = withCases();
   await open(given);

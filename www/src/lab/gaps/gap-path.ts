@@ -28,17 +28,22 @@ export function gapPath({ gaps, files, runs }: Model, navigation: Navigation): H
   tabs.append(...parts.map(({ tab }) => tab));
   const text = h("p", {}, title, " ", task, " ", lesson, " ", introduction);
   const row = h("div", {}, tabs, steps);
-  const element = h("section", { class: "path", "aria-label": "Your task" }, row, text, warning);
+  const status = h("p", { class: "check-status", role: "status" });
+  const element = h("section", { class: "path", "aria-label": "Your task" }, row, text, warning, status);
+  const scoreOf = (folder: string) => {
+    const own = gaps.stepsIn(folder);
+    if (own.length === 0) return "";
+    return gaps.awaitsCheck(folder) ? " checking…" : ` ${own.filter(({ done }) => done).length}/${own.length}`;
+  };
   const draw = () => {
     const current = gaps.current(),
       here = files.folder,
       all = gaps.stepsIn(here);
     element.hidden = files.readOnly && !current;
     for (const { folder, tab, score } of parts) {
-      const own = gaps.stepsIn(folder);
-      say(score, own.length > 0 ? ` ${own.filter(({ done }) => done).length}/${own.length}` : "");
+      say(score, scoreOf(folder));
       set(tab, "aria-current", folder === here && "true");
-      tab.hidden = files.readOnly && own.length === 0;
+      tab.hidden = files.readOnly && gaps.stepsIn(folder).length === 0;
     }
     const numbers = all.map(({ number }) => number);
     const stepTo = (number: number) => button("", () => gaps.go(number));
@@ -56,7 +61,9 @@ export function gapPath({ gaps, files, runs }: Model, navigation: Navigation): H
     });
     text.hidden = !current;
     const unsolved = gaps.stepsIn("").filter(({ done }) => !done).length;
-    warning.hidden = here === "" || (unsolved === 0 && runs.replicates);
+    const isChecking = parts.some(({ folder }) => gaps.awaitsCheck(folder));
+    say(status, isChecking ? "Your answers are being checked. Their ticks follow in a moment." : "");
+    warning.hidden = here === "" || isChecking || (unsolved === 0 && runs.replicates);
     const lack = unsolved > 0 ? count(unsolved, "unsolved gap") : "not passed part B yet";
     say(unfinished, `These tests can fail because your Raft has ${lack}.`);
     if (!current) return;

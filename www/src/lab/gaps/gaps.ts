@@ -63,6 +63,8 @@ export class Gaps {
   #moves = 0;
   /** The latest check. `active` resolves when it has ended for the last build, and `all` for the other services too. */
   #check: { program: Program; stop: AbortController; active: Promise<void>; all: Promise<void> } | undefined;
+  /** The number of calls of checkOpened that are under way. */
+  #opening = 0;
   /** The services whose cases have run while they were not active. Each takes a build, so that is done only once. */
   #checkedServices = new Set<string>();
   #cache: Partial<Record<"active" | "all", { text: string; list: GapList }>> = {};
@@ -220,11 +222,37 @@ export class Gaps {
     for (const number of this.#changedIn(opened)) this.#verdicts.begun.add(number);
     this.#checkedServices.clear();
     if (!this.#all.gaps.some((gap) => this.#all.mayBeAnswered(gap))) return;
-    await this.check();
-    await this.#check?.all;
+    await this.#checkAll();
     const isWaiting = files.text === text && this.#moves === moves && runs.idle && !runs.compiling && !runs.selected,
       next = this.next(this.steps(this.#all));
     if (isWaiting && next && this.current()?.done) this.go(next.number);
+  }
+
+  async #checkAll(): Promise<void> {
+    this.#opening++;
+    this.changed.emit();
+    try {
+      await this.check();
+      // An edit ends a check early, and begins another.
+      let awaited;
+      do {
+        awaited = this.#check;
+        await awaited?.all;
+      } while (awaited !== this.#check);
+    } finally {
+      this.#opening--;
+      this.changed.emit();
+    }
+  }
+
+  /** Reports whether a folder has answers that were opened, and whose cases are yet to run. */
+  awaitsCheck(folder: string): boolean {
+    const isWaiting = (gap: Gap) => this.folderOf(gap) === folder && this.#lacksVerdict(gap) && !this.isUnchecked(gap);
+    return this.#opening > 0 && this.#all.gaps.some(isWaiting);
+  }
+
+  #lacksVerdict(gap: Gap): boolean {
+    return this.#all.mayBeAnswered(gap) && !this.#isSolved(gap) && !this.fails(gap);
   }
 
   /** Returns the current gap of the open file's folder: the one chosen last, or else the first unsolved one. */
@@ -341,13 +369,12 @@ export class Gaps {
 
   /** Checks the answers in services that are not active, which an opened file may have. */
   async #checkOtherServices(signal: AbortSignal): Promise<void> {
-    const { files, builds } = this,
-      lacksVerdict = (gap: Gap) => this.#all.mayBeAnswered(gap) && !this.#isSolved(gap) && !this.fails(gap);
+    const { files, builds } = this;
     for (const folder of files.present) {
       const isIn = (gap: Pick<Gap, "file">) => this.folderOf(gap) === folder,
         isBuilt = builds.builtFiles.some(({ name }) => isIn({ file: name }));
       if (signal.aborted || isBuilt || this.#checkedServices.has(folder)) continue;
-      if (!this.#all.gaps.some((gap) => isIn(gap) && lacksVerdict(gap))) continue;
+      if (!this.#all.gaps.some((gap) => isIn(gap) && this.#lacksVerdict(gap))) continue;
       await this.#runCases(files.buildOf(folder).list, isIn, signal);
       if (!signal.aborted) this.#checkedServices.add(folder);
       this.changed.emit();
