@@ -43,6 +43,16 @@ func TestReplacingTheRaftKeepsTheServices(t *testing.T) {
 	}
 }
 
+func TestLabSaysWhyNothingHappens(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
+	var saved string
+	tb.eval(`lab.save()`, &saved)
+	tb.dropFile("myraft.txtar", []byte(saved))
+	tb.find(labNotice).wantText("no test results, so run the tests again")
+}
+
 // A student starts from the skeleton, manages files and names, passes part A, breaks it, and reverts that change.
 func TestLabFromTheSkeleton(t *testing.T) {
 	tier.Browser(t)

@@ -412,6 +412,12 @@ test("opened answers await their check in each folder that has some, until it ha
   assert.deepEqual(waiting(), [false, false, false]);
 });
 
+test("an opened Raft without gaps stays open beside a service with answers", async () => {
+  const { model, saying, open } = withCases();
+  await open([{ name: "raft.go", text: "package raft\n" }, saying(3, "no")]);
+  assert.deepEqual([model.files.open, model.gaps.current()], ["raft.go", undefined]);
+});
+
 test("opening the starter files builds nothing, and the check of other work does not move a busy student", async () => {
   const { model, compiled, saying, open } = withCases();
   await open(given);

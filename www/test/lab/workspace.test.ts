@@ -88,6 +88,14 @@ test("files of which no version can be kept are not replaced", async () => {
   assert.match(words, /cannot keep a version/);
 });
 
+test("starting over with a Raft without gaps begins at part A", async () => {
+  const tab = await new Tab().load();
+  await tab.do(({ model }) => model.gaps.go(3));
+  assert.equal(tab.workspace.model.runs.part, "B");
+  await tab.do((workspace) => workspace.startOver(1));
+  assert.equal(tab.workspace.model.runs.part, "A");
+});
+
 test("a notice that only confirms an action disappears", async () => {
   const tab = await new Tab().load();
   await tab.do((workspace) => workspace.startOver(0));

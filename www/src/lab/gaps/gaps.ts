@@ -200,8 +200,8 @@ export class Gaps {
     this.#verdicts.forget(this.#starterGaps);
     this.#verdicts.setBegun(this.#changedIn(this.files.list));
     const next = this.next();
-    // A Raft without gaps stays open if the student has only looked at a service.
-    if (next && (next.answered || this.current())) this.go(next.number);
+    // A Raft without gaps stays open, because only its tests can show how far it is, and they have yet to run.
+    if (next && this.current()) this.go(next.number);
     else this.changed.emit();
   }
 

@@ -14,6 +14,7 @@ import { previousWork, type Workspace } from "./workspace";
 
 /** A notice names at most this many of the imported files. */
 const maxNames = 6;
+const noResults = "A saved file has no test results, so run the tests again.";
 
 export class Importer {
   /** True if the open file is a complete Raft that duplicates declarations in the other files. */
@@ -86,7 +87,8 @@ export class Importer {
       };
       if (whole || alone) {
         const opened = { files: found, gaps: given.flatMap(({ content }) => gapsInNote(content)) };
-        const backup = await this.workspace.replaceRaft(opened, `before ${name}`, `This is ${name}.`, notes);
+        const all = name.endsWith(".txtar") ? [noResults, ...notes] : notes;
+        const backup = await this.workspace.replaceRaft(opened, `before ${name}`, `This is ${name}.`, all);
         if (backup === "refused") return;
         files.activate(serviceIn(found, files.services));
         if (!gaps.current()) runs.choose(runs.parts[0]!);

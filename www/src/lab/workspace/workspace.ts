@@ -292,7 +292,9 @@ export class Workspace {
   /** Replaces the Raft by one of the lab's starts: 0 is the Raft with gaps, and 1 the skeleton. */
   async startOver(start: number): Promise<void> {
     const { title, files } = this.lab.starts[start]!;
-    await this.replaceRaft({ files }, `before ${title}`, "You have started over.");
+    const { runs } = this.model;
+    const backup = await this.replaceRaft({ files }, `before ${title}`, "You have started over.");
+    if (backup !== "refused") runs.choose(runs.parts[0]!);
   }
 
   async openLink(given: GivenFiles): Promise<Backup> {

@@ -25,7 +25,10 @@ export function sourceOf(answers: readonly Answer[], lines: readonly string[] = 
 }
 
 export const lab = {
-  starts: [{ title: "the gaps", files: [{ name: fileName, text: sourceOf(["open", "open", "open"]) }] }],
+  starts: [
+    { title: "the gaps", files: [{ name: fileName, text: sourceOf(["open", "open", "open"]) }] },
+    { title: "the skeleton", files: [{ name: fileName, text: "package raft\n" }] },
+  ],
   tests: gapNumbers.map((gap) => ({
     id: `Test${gap}`,
     name: `Test${gap}`,
