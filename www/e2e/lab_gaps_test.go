@@ -54,6 +54,12 @@ func TestGapLosesItsTickWhileItsFunctionIsBrokenOrGone(t *testing.T) {
 	tb.find(".controls .run").click()
 	tb.find(".rows[data-state=wrong] h2").within(labBuildTimeout).wantText("Gap 2")
 	tb.waitGaps("✓ When to vote, 2 A new term")
+
+	tb.find(".gaps").button("3").click()
+	tb.fileMenu("Delete election.go")
+	tb.find(".path").wantText("lack the functions of gaps 1, 3")
+	tb.find(".chapters").wantText("Raft 0/9")
+	wantReadable(t, tb, "lab, missing gaps")
 }
 
 // A student checks the first gap before any edit, crashes in it, deletes all comments, and continues in other browsers.

@@ -28,7 +28,7 @@ import { sharded } from "../coursework/services";
 import type { LabApi } from "./lab-api";
 import { Model } from "./model";
 import { cores, drawPage } from "./page";
-import { Reader } from "./workspace/reader";
+import { Reader, Unreadable } from "./workspace/reader";
 import { Sandbox } from "./run/sandbox";
 import { joinPrograms } from "./compile/whole-program";
 import { readGaps, writeArchive } from "./workspace/work";
@@ -135,7 +135,13 @@ async function followLink(workspace: Workspace, navigation: Navigation, reader: 
       dropFromLink("work", "known");
       if (writeArchive(given.files) !== files.text && (await workspace.openLink(given)) === "refused") return;
     } catch (error) {
-      workspace.notices.say(`The Raft in the link cannot be opened: ${(error as Error).message}.`);
+      const isDamaged = error instanceof Unreadable;
+      const advice = isDamaged ? "The link may be cut off, so copy all of it again." : "Reload the page to try again.";
+      workspace.notices.sayUntilDismissed(
+        `The Raft in the link cannot be opened: ${(error as Error).message}. ${advice}`,
+      );
+      if (isDamaged) dropFromLink("work", "known", "test", "seed", "what");
+      return;
     }
   }
   if (asked.has("exam")) {
@@ -173,14 +179,15 @@ async function runInTabs({ files, builds, gaps }: Model, workspace: Workspace): 
     subject = folder ? "Your database" : "Your Raft",
     isNeeded = (file: string) => ["", folder].includes(files.folderOf(file));
   const unsolved = () => gaps.steps().filter(({ done, file }) => !done && isNeeded(file));
-  if (builds.problems.some(({ file }) => isNeeded(file)) && !(await builds.ofOpenFolder())) return;
+  const refuse = () => workspace.notices.say(`${subject} cannot run in tabs, because it does not compile.`, true);
+  if (builds.problems.some(({ file }) => isNeeded(file)) && !(await builds.ofOpenFolder())) return refuse();
   try {
     const seats = folder === sharded ? 6 : 3; // two groups of three for shards
     // Open the tab before compiling, because browsers allow opening a tab only right after a click.
     const { room, tab } = await openRoom(seats);
     const offer = tab && offerTab(workspace.notices, tab.url);
     const program = await builds.ofOpenFolder();
-    if (!program) return;
+    if (!program) return refuse();
     if (unsolved().length > 0) await gaps.check(); // the student need not have checked the latest answers
     const unsolvedGap = gaps.next(gaps.stepsIn(""))?.number,
       open = unsolved().length;

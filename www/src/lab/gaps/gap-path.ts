@@ -2,7 +2,7 @@
 // gap of the current part, and the task of the current gap.
 
 import { button, drawOnce, h, say, set } from "../../ui/dom";
-import { count } from "../../ui/labels";
+import { count, formatList } from "../../ui/labels";
 import { lessonOfGap, lessons } from "../../ui/progress";
 import { at } from "../../ui/site";
 import type { Model } from "../model";
@@ -31,9 +31,9 @@ export function gapPath({ gaps, files, runs }: Model, navigation: Navigation): H
   const status = h("p", { class: "check-status", role: "status" });
   const element = h("section", { class: "path", "aria-label": "Your task" }, row, text, warning, status);
   const scoreOf = (folder: string) => {
-    const own = gaps.stepsIn(folder);
-    if (own.length === 0) return "";
-    return gaps.awaitsCheck(folder) ? " checking…" : ` ${own.filter(({ done }) => done).length}/${own.length}`;
+    const { done, of } = gaps.scoreIn(folder);
+    if (of === 0) return "";
+    return gaps.awaitsCheck(folder) ? " checking…" : ` ${done}/${of}`;
   };
   const draw = () => {
     const current = gaps.current(),
@@ -62,7 +62,12 @@ export function gapPath({ gaps, files, runs }: Model, navigation: Navigation): H
     text.hidden = !current;
     const unsolved = gaps.stepsIn("").filter(({ done }) => !done).length;
     const isChecking = parts.some(({ folder }) => gaps.awaitsCheck(folder));
-    say(status, isChecking ? "Your answers are being checked. Their ticks follow in a moment." : "");
+    say(
+      status,
+      isChecking
+        ? "Your answers are being checked. Their ticks follow in a moment."
+        : missingText(gaps.missingIn(here)),
+    );
     warning.hidden = here === "" || isChecking || (unsolved === 0 && runs.replicates);
     const lack = unsolved > 0 ? count(unsolved, "unsolved gap") : "not passed part B yet";
     say(unfinished, `These tests can fail because your Raft has ${lack}.`);
@@ -80,4 +85,10 @@ export function gapPath({ gaps, files, runs }: Model, navigation: Navigation): H
   for (const emitter of [files.replaced, runs.changed, gaps.changed]) emitter.on(draw);
   draw();
   return element;
+}
+
+function missingText(numbers: readonly number[]): string {
+  if (numbers.length === 0) return "";
+  const which = `${numbers.length === 1 ? "function of gap" : "functions of gaps"} ${formatList(numbers.map(String))}`;
+  return `Your files lack the ${which}. See File, Earlier versions.`;
 }

@@ -316,6 +316,19 @@ export class Gaps {
     return this.steps(this.#all).filter((gap) => this.folderOf(gap) === folder);
   }
 
+  /** Returns the numbers of the gaps that a folder has lost with their functions, while it still has others. */
+  missingIn(folder: string): number[] {
+    if (this.stepsIn(folder).length === 0) return [];
+    const own = this.#starterGaps.filter((gap) => this.folderOf(gap) === folder).map(({ number }) => number);
+    return own.filter((number) => this.#known.has(number) && !this.#all.find(number));
+  }
+
+  /** Returns how many of a folder's gaps are solved. A missing one counts as unsolved. */
+  scoreIn(folder: string): { done: number; of: number } {
+    const steps = this.stepsIn(folder);
+    return { done: steps.filter(({ done }) => done).length, of: steps.length + this.missingIn(folder).length };
+  }
+
   folderOf({ file }: Pick<Gap, "file">): string {
     return this.files.folderOf(file);
   }

@@ -57,8 +57,7 @@ function recordCounts(model: Model): void {
     for (const folder of files.present) {
       const tests = runs.ofService(folder),
         done = tests.filter((test) => test.passedEveryTime).length;
-      const steps = gaps.stepsIn(folder),
-        solved = { done: steps.filter((step) => step.done).length, of: steps.length };
+      const solved = gaps.scoreIn(folder);
       noteLab(
         folder === sharded
           ? { shards: done, shardsOf: tests.length, shardsGaps: solved }
@@ -69,7 +68,7 @@ function recordCounts(model: Model): void {
     noteLab({ laterGaps: later.filter(({ done }) => done).map(({ number }) => number) });
     const steps = gaps.stepsIn("");
     if (steps.length > 0)
-      noteLab({ gaps: steps.filter(({ done }) => done).map(({ number }) => number), gapsOf: steps.length });
+      noteLab({ gaps: steps.filter(({ done }) => done).map(({ number }) => number), gapsOf: gaps.scoreIn("").of });
   };
   runs.ended.on(record);
   gaps.changed.on(record);

@@ -22,6 +22,9 @@ interface ReaderFiles {
   program: string;
 }
 
+/** The files themselves are at fault, so another try is of no use. */
+export class Unreadable extends Error {}
+
 export class Reader {
   #loaded: Promise<[string, WebAssembly.Module]> | undefined;
 
@@ -50,7 +53,7 @@ export class Reader {
         worker.postMessage({ program, given });
       });
       const { problem, ...imported } = JSON.parse(answer) as ReaderAnswer;
-      if (problem) throw new Error(problem);
+      if (problem) throw new Unreadable(problem);
       return imported;
     } finally {
       worker.terminate();
@@ -59,6 +62,11 @@ export class Reader {
 
   /** Reads an archive or a link that this page has created. */
   async readText(text: string): Promise<SourceFile[]> {
-    return (await this.read([{ name: "it", content: new TextEncoder().encode(text) }])).files;
+    try {
+      return (await this.read([{ name: "it", content: new TextEncoder().encode(text) }])).files;
+    } catch (error) {
+      if (error instanceof Unreadable) error.message = error.message.replace(/^it: /, "");
+      throw error;
+    }
   }
 }
