@@ -122,7 +122,7 @@ func TestEditorUnderstandsGo(t *testing.T) {
 	tb.find(".problems").button("Correct it").click()
 	tb.waitEdited("rf.votedFor = 1\n\trf.currentTerm = 1")
 
-	tb.inEditor(".cm-activeLine").click() // the button has taken the focus from the editor
+	tb.find("code-editor .code").wantFocus()
 	tb.shortcut(0, "F1", "F1", 112)
 	tb.find(".editor-keys").wantText("Go to the definition")
 	tb.find(".editor-keys").button("✕").click()

@@ -38,7 +38,10 @@ export function compilerLine({ builds, files }: Model, editor: CodeEditor): HTML
     const { file, lacks, correction } = problem;
     const rewrite = (name: string, change: (text: string) => string) => ({
       name,
-      apply: () => files.write(file, change(files.read(file)!)),
+      apply: () => {
+        files.write(file, change(files.read(file)!));
+        editor.focus(); // the button is about to disappear
+      },
     });
     if (files.readOnly) return undefined;
     if (lacks) return rewrite("Add the import", (text) => withImport(text, lacks));
