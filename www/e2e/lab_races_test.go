@@ -50,8 +50,7 @@ func findARaceBesideAFailure(t *testing.T, tb *tab) {
 	tb.writeRaft("", "", "")
 	tb.find(test).button("Debug this run").click()
 	tb.find(test).button("Run again").click()
-	// Beside the steps of a part, the page hides the verdict of a test that has passed.
-	tb.find(test).having("one pass does not show a fix").within(labBuildTimeout).wantVisible()
+	tb.find(test + " .verdict").within(labBuildTimeout).wantText("one pass does not show a fix")
 	wantRaceNote(t, tb, "before your last change")
 }
 

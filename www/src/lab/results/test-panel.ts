@@ -139,6 +139,7 @@ export class TestPanel extends HTMLElement {
     const { state, shown, filesChanged, onlyFindings } = this.#test;
     const debugging = this.#debugging;
     set(this, "data-state", state);
+    set(this, "data-unproven", this.#test.passedOnlyFailedSeed || this.#test.passedLinkedRun);
     set(this, "data-finding", onlyFindings);
     set(this, "data-earlier", shown !== undefined && filesChanged);
     set(this, "data-digest", shown?.digest ?? false);
