@@ -1226,6 +1226,23 @@ test("checking a gap shows the result of its own test, also if an earlier test r
   }
 });
 
+test("the end of a run leaves the test that the student has selected meanwhile", async () => {
+  for (const failing of ["First2A", ""]) {
+    const { runs, debug } = setUp(({ test }) =>
+      test === failing ? failed("double-vote") : { verdict: "passed" },
+    ).model;
+    for (const start of [() => runs.runPart(), () => runs.many(), () => runs.runAll(1)]) {
+      const running = start();
+      runs.select(runs.find("Second"));
+      await running;
+      await settle();
+      assert.deepEqual([runs.selected?.test.name, debug.active], ["Second", false]);
+    }
+    await runs.runPart();
+    assert.equal(runs.selected?.test.name, failing ? "First" : "Second");
+  }
+});
+
 test("work with the comments of an older version keeps its gaps, their tests and its ticks", () => {
   const { model } = setUp();
   model.files.replace(

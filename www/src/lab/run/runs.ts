@@ -62,6 +62,8 @@ export class Runs {
   readonly revealed = new Emitter();
   #files: Files;
   #selected: TestRuns | undefined;
+  /** True if the student has selected that test since starting several, whose end then leaves it in view. */
+  #isChosen = false;
   /** For each service's folder: the tests of the Raft, followed by the tests of that service. */
   #testsByService: ReadonlyMap<string, readonly TestRuns[]>;
   /** The chosen part, or null if none was chosen. */
@@ -243,6 +245,16 @@ export class Runs {
 
   /** Shows the result of a test, or of no test. */
   select(runs: TestRuns | undefined): void {
+    this.#isChosen = runs !== undefined;
+    this.#show(runs);
+  }
+
+  /** Shows a test after a run, unless the student looks at another one. */
+  #suggest(runs: TestRuns | undefined): void {
+    if (!this.#isChosen || !this.selected) this.#show(runs);
+  }
+
+  #show(runs: TestRuns | undefined): void {
     this.#selected = runs;
     if (runs && !this.chosen.includes(runs)) this.choose(runs.test.part);
     else this.changed.emit();
@@ -262,6 +274,7 @@ export class Runs {
     if (this.#waiting) return [];
     this.#waiting = true;
     this.started.emit();
+    this.#isChosen = false;
     const featured = this.featured(),
       program = await this.#compile(this.chosen);
     this.#waiting = false;
@@ -271,7 +284,7 @@ export class Runs {
       casesEnded = this.casesEnded(),
       outcomes = await this.#run(tests, 1);
     if (featured && this.selected?.state === "passed" && tests.includes(this.selected))
-      this.select(tests.find(({ test }) => test.name === featured) ?? this.selected);
+      this.#suggest(tests.find(({ test }) => test.name === featured) ?? this.selected);
     if (outcomes.filter(isClean).length === tests.length)
       void casesEnded.then((isSameGap) => {
         if (isSameGap && part === this.part) void this.#runNewlyDue(tests, program);
@@ -288,11 +301,13 @@ export class Runs {
   /** Shows all parts, and runs their tests `times` times. */
   runAll(times: number, tests = this.all): Promise<Outcome[]> {
     this.choose("");
+    this.#isChosen = false;
     return this.#run(tests, times);
   }
 
   /** Runs these tests with many seeds. */
   many(tests = this.due(this.chosen)): Promise<Outcome[]> {
+    this.#isChosen = false;
     return this.#run(tests, this.repeats);
   }
 
@@ -394,8 +409,8 @@ export class Runs {
     const outcomes = (await Promise.all(all)).filter((outcome) => outcome !== undefined);
     if (!tests.every((runs) => this.#isInView(runs))) return outcomes; // the student has gone to another folder
     const failed = tests.find((runs) => runs.failed && !runs.onlyFindings) ?? tests.find((runs) => runs.failed);
-    if (failed) this.select(failed);
-    else if (!this.selected || !tests.includes(this.selected)) this.select(tests[0]);
+    if (failed) this.#suggest(failed);
+    else if (!this.selected || !tests.includes(this.selected)) this.#suggest(tests[0]);
     const complete = times === 1 && outcomes.length === tests.length;
     if (complete && failed && hasProblem(failed.shown)) this.failed.emit(failed);
     return outcomes;
