@@ -29,7 +29,7 @@ func main() {
 		for _, f := range b.Files {
 			a.Files = append(a.Files, file{f.Name, string(f.Data)})
 		}
-		a.Whole, a.Notes = b.Whole, append(a.Notes, b.Notes...)
+		a.Whole, a.Gaps, a.Notes = b.Whole, b.Gaps, append(a.Notes, b.Notes...)
 	}
 	text, err := json.Marshal(a)
 	if err != nil {

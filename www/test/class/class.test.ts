@@ -294,11 +294,11 @@ test("the projector shows votes and common mistakes, but no names", () => {
   assert.deepEqual(countVotes(people, 2, 3), [1, 0, 2]);
 });
 
-test("a class file round-trips, and other files are rejected", () => {
+test("a class file round-trips, and other files are rejected", async () => {
   const roster = classOf({ [ann]: factsAt({ name: [0, "Ann"], "lesson 1": [1, "done"] }) }),
     kept = { ...newClass(), people: roster.people };
   roster.remove(ann, true, noon);
-  assert.deepEqual(readClass(`\ufeff${writeClass(kept)}\r\n`), kept);
+  assert.deepEqual(readClass(await new Blob([`\ufeff${writeClass(kept)}\r\n`]).text()), kept);
   assert.equal(codeOfClass(readClass(writeClass(kept))), codeOfClass(kept));
   const strange = readClass(
     writeClass({ ...kept, people: { nobody: {}, [bob]: { ...roster.people[ann], "x y": [1, "z"] } } }),

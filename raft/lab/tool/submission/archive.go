@@ -72,6 +72,8 @@ type extraction struct {
 	// isSaved is set if the archive is in the text format that the lab's page saves. In that case the files are kept
 	// unfiltered and in their saved order.
 	isSaved bool
+	// gaps is the list of gaps in the saved text.
+	gaps string
 	// wrapper is the path of the inner archive that holds all Go files, or "". That path has been stripped from the
 	// file names. Mail programs and learning platforms wrap uploads in this way.
 	wrapper string
@@ -145,6 +147,7 @@ func (x *extraction) addFile(name string, content io.Reader, e Entry) error {
 		return fmt.Errorf("its Go files are longer than %d MiB", MaxSource>>20)
 	}
 	x.files, x.isSaved = append(x.files, txtar.File{Name: name, Data: data}), x.isSaved && e.isSaved
+	x.gaps = cmp.Or(x.gaps, e.gaps)
 	return nil
 }
 

@@ -40,8 +40,19 @@ const (
 	noFinalNewlineSentence = "There is no line end after the last line of "
 )
 
+// gapsSentence also precedes the first marker. It ends with a list, such as 1,2,3, of the gaps that have lost all their
+// comments.
+const gapsSentence = "These files began from the lab's gaps "
+
+// gapsIn returns the list of gaps in the text before the first marker, or "".
+func gapsIn(comment []byte) string {
+	_, rest, _ := strings.Cut(string(comment), gapsSentence)
+	list, _, _ := strings.Cut(rest, "\n")
+	return list
+}
+
 // readText returns the files in a saved Raft, in a link of the page, or in the text of a single Go file.
-func readText(text string) ([]txtar.File, error) {
+func readText(text string) (*txtar.Archive, error) {
 	if !beginsGoFile("raft.go", text) {
 		text = withoutFences(text)
 	}
@@ -84,7 +95,7 @@ func withoutFences(text string) string {
 	return code + "\n"
 }
 
-func readSaved(text string) ([]txtar.File, error) {
+func readSaved(text string) (*txtar.Archive, error) {
 	files := []txtar.File{{}} // the first entry collects the text before the first marker
 	begin, literal := 0, func(int) bool { return false }
 	for at := 0; at < len(text); {
@@ -103,7 +114,7 @@ func readSaved(text string) ([]txtar.File, error) {
 	files = files[1:]
 	if beginsGoFile("raft.go", before) {
 		if len(files) == 0 {
-			return []txtar.File{{Name: "raft.go", Data: []byte(text)}}, nil
+			return &txtar.Archive{Files: []txtar.File{{Name: "raft.go", Data: []byte(text)}}}, nil
 		}
 		return nil, fmt.Errorf("%w: it begins with a Go file without a name; "+
 			"write a line such as -- raft.go -- before it", ErrArchive)
@@ -121,7 +132,7 @@ func readSaved(text string) ([]txtar.File, error) {
 			f.Data = bytes.TrimSuffix(f.Data, []byte("\n"))
 		}
 	}
-	return files, nil
+	return &txtar.Archive{Comment: []byte(before), Files: files}, nil
 }
 
 // fileName returns NAME if the line is a txtar file marker of the form -- NAME --, and otherwise "".

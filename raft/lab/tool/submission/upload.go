@@ -21,6 +21,8 @@ type Bundle struct {
 	Whole bool
 	// Notes lists the omitted files and the changes that the student must make by hand.
 	Notes []string
+	// Gaps lists the gaps that a saved Raft has although their comments are gone, as in "1,2,3".
+	Gaps string
 }
 
 // ReadUpload reads the files that were uploaded to the lab's page: one archive that Unpack accepts, a folder, whose
@@ -70,7 +72,7 @@ func readUploadedArchive(archive txtar.File) (*Bundle, error) {
 	b := &Bundle{Whole: true}
 	x, err := extract(archive.Data)
 	if err == nil && x.isSaved && (len(x.inner) == 0 || x.wrapper != "") {
-		b.Files = x.files
+		b.Files, b.Gaps = x.files, x.gaps
 		return b, nil
 	}
 	if err == nil {

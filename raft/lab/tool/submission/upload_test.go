@@ -176,3 +176,22 @@ func StartServerShardGrp() { rsm.MakeRSM(nil, 0, nil, 0) }
 		}
 	}
 }
+
+func TestSavedRaftKeepsItsListOfGaps(t *testing.T) {
+	const files = "-- raft.go --\npackage raft\n"
+	const saved = "These files began from the lab's gaps 1,2,16\n" + files
+	wide := "\xff\xfe" + strings.Join(strings.Split(saved, ""), "\x00") + "\x00"
+	for name, c := range map[string]struct{ upload, want string }{
+		"as saved":          {saved, "1,2,16"},
+		"with CRLF":         {strings.ReplaceAll(saved, "\n", "\r\n"), "1,2,16"},
+		"in UTF-16":         {wide, "1,2,16"},
+		"in a .zip":         {string(zipped("myraft.txtar", saved)), "1,2,16"},
+		"without that note": {files, ""},
+	} {
+		b, err := ReadUpload([]txtar.File{entry("upload", c.upload)})
+		must.Succeed(t, err)
+		if b.Gaps != c.want {
+			t.Errorf("%s: the gaps are %q, want %q", name, b.Gaps, c.want)
+		}
+	}
+}

@@ -42,7 +42,8 @@ type Entry struct {
 	// Depth is the number of archives that enclose the file.
 	Depth int
 
-	isSaved bool // the entry comes from a txtar text, as the lab's page saves it
+	isSaved bool   // the entry comes from a txtar text, as the lab's page saves it
+	gaps    string // the list of gaps in that text
 }
 
 // An Unpacker reads the archives of one submission, and limits their total size.
@@ -180,11 +181,12 @@ func walkText(r io.Reader, depth int, visit func(Entry) error) error {
 	if err != nil {
 		return err
 	}
-	files, err := readText(text)
+	saved, err := readText(text)
 	if err != nil {
 		return err
 	}
-	for _, f := range files {
+	gaps := gapsIn(saved.Comment)
+	for _, f := range saved.Files {
 		if err := checkLength(f.Name); err != nil {
 			return err
 		}
@@ -192,7 +194,7 @@ func walkText(r io.Reader, depth int, visit func(Entry) error) error {
 			return fmt.Errorf("%q is not a valid file name", f.Name)
 		}
 		open := func() (io.Reader, error) { return bytes.NewReader(f.Data), nil }
-		entry := Entry{Name: f.Name, Size: int64(len(f.Data)), Open: open, Depth: depth, isSaved: true}
+		entry := Entry{Name: f.Name, Size: int64(len(f.Data)), Open: open, Depth: depth, isSaved: true, gaps: gaps}
 		if err := visit(entry); err != nil {
 			return err
 		}
@@ -200,7 +202,7 @@ func walkText(r io.Reader, depth int, visit func(Entry) error) error {
 	return nil
 }
 
-// checkLength refuses a name that is longer than MaxName, because the work on a path grows with the square of its depth.
+// checkLength refuses a name longer than MaxName, because the work on a path grows with the square of its depth.
 func checkLength(name string) error {
 	if len(name) > MaxName {
 		return fmt.Errorf("it has a path of more than %d bytes, which begins with %.40q; pack it without that file",

@@ -38,7 +38,7 @@ export function writeClass({ secret, said, people }: StoredClass): string {
 export function readClass(text: string): StoredClass {
   let given: Partial<StoredClass> & { tabraft?: unknown; version?: unknown };
   try {
-    given = JSON.parse(text.replace(/^\ufeff/, "").trim()) as typeof given;
+    given = JSON.parse(text) as typeof given;
   } catch {
     throw new Error("it is damaged, or is not a class file");
   }

@@ -9,7 +9,7 @@ import { inFolderOfPackage } from "./file-names";
 import { maxFileSize, type InputFile, type Reader } from "./reader";
 import type { Action } from "./notices";
 import { isWholeRaft } from "./whole-raft";
-import { gapsInNote } from "./work";
+import { readGaps } from "./work";
 import { previousWork, type Workspace } from "./workspace";
 
 /** A notice names at most this many of the imported files. */
@@ -70,7 +70,7 @@ export class Importer {
   async #import(name: string, given: readonly InputFile[], alone = false): Promise<void> {
     const { files, gaps, runs } = this.workspace.model;
     try {
-      const { files: read, whole, notes } = await this.reader.read(given);
+      const { files: read, whole, notes, gaps: listed } = await this.reader.read(given);
       const found = whole || alone ? read : read.map((file) => inFolderOfPackage(file, files.list));
       const duplicates = isWholeRaft(found, files.withoutService);
       const add = async () => {
@@ -86,7 +86,7 @@ export class Importer {
         this.#isWholeRaft = duplicates; // do not offer the replacement again
       };
       if (whole || alone) {
-        const opened = { files: found, gaps: given.flatMap(({ content }) => gapsInNote(content)) };
+        const opened = { files: found, gaps: readGaps(listed) };
         const all = name.endsWith(".txtar") ? [noResults, ...notes] : notes;
         const backup = await this.workspace.replaceRaft(opened, `before ${name}`, `This is ${name}.`, all);
         if (backup === "refused") return;

@@ -9,5 +9,6 @@ export interface ReaderAnswer {
   files: SourceFile[];
   whole: boolean;
   notes: string[];
+  gaps: string;
   problem: string;
 }

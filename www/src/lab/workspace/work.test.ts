@@ -3,7 +3,7 @@ import { test } from "node:test";
 
 import example from "../../../../raft/lab/tool/submission/testdata/saved.json";
 import { inflate } from "../../ui/bytes";
-import { gapsInNote, pack, withGapsNote, writeArchive } from "./work";
+import { pack, withGapsNote, writeArchive } from "./work";
 
 test("a saved Raft keeps lines that look like txtar file markers", () => {
   assert.equal(writeArchive(example.files), example.saved);
@@ -27,8 +27,7 @@ test("a link contains the saved text in compressed form", async () => {
 });
 
 test("a saved file lists the gaps that have lost their comments, and otherwise has no note", () => {
-  const archive = writeArchive([{ name: "raft.go", text: "package raft // 7\n" }]),
-    gapsOf = (text: string) => gapsInNote(new TextEncoder().encode(text));
-  assert.deepEqual(gapsOf(withGapsNote(archive, [1, 2, 16])), [1, 2, 16]);
-  assert.deepEqual([withGapsNote(archive, []), gapsOf(archive)], [archive, []]);
+  const archive = writeArchive([{ name: "raft.go", text: "package raft // 7\n" }]);
+  assert.equal(withGapsNote(archive, [1, 2, 16]), `These files began from the lab's gaps 1,2,16\n${archive}`);
+  assert.equal(withGapsNote(archive, []), archive);
 });

@@ -8,7 +8,7 @@ import type { SourceFile } from "../../coursework/source";
 const escapeNote = "In these files, a line that begins with \\-- stands for one that begins with --.";
 const noNewlineNote = "There is no line end after the last line of ";
 
-/** This note lists gaps that have lost all their comments. The decoder ignores it. */
+/** This note lists gaps that have lost all their comments. The decoder matches its text too. */
 const gapsNote = "These files began from the lab's gaps ";
 
 /** Matches a file marker, escaped or not. */
@@ -42,13 +42,6 @@ export function writeArchive(files: readonly SourceFile[]): string {
 /** Adds the note about some gaps to an archive, if there are any. */
 export function withGapsNote(archive: string, gaps: readonly number[]): string {
   return gaps.length > 0 ? `${gapsNote}${gaps.join(",")}\n${archive}` : archive;
-}
-
-/** Returns the gaps that the note at the beginning of a file lists. */
-export function gapsInNote(content: Uint8Array): number[] {
-  const maxNote = 200,
-    beginning = new TextDecoder().decode(content.subarray(0, maxNote));
-  return beginning.startsWith(gapsNote) ? readGaps(beginning.slice(gapsNote.length).split("\n")[0]!) : [];
 }
 
 /** Reads a list such as "1,2,3". */
