@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chromedp/chromedp/kb"
 	mqtt "github.com/mochi-mqtt/server/v2"
 	"github.com/mochi-mqtt/server/v2/hooks/auth"
 	"github.com/mochi-mqtt/server/v2/listeners"
@@ -21,6 +22,7 @@ func startBroker(t *testing.T) string {
 	address := "127.0.0.1:" + freePort(t)
 	broker := mqtt.New(&mqtt.Options{Logger: slog.New(slog.DiscardHandler)})
 	rules := &auth.Ledger{Auth: auth.AuthRules{{Username: "mia", Password: "p@ss", Allow: true}}}
+	rules.ACL = auth.ACLRules{{Filters: auth.Filters{"read-only/#": auth.ReadOnly}}}
 	err := broker.AddHook(new(auth.Hook), &auth.Options{Ledger: rules})
 	if err == nil {
 		err = broker.AddListener(listeners.NewWebsocket(listeners.Config{ID: "ws", Address: address}))
@@ -75,4 +77,25 @@ func TestSiteOnBroker(t *testing.T) {
 		return len(p) == 1 && p[0].Here &&
 			p[0].ID == mia.ID
 	})
+}
+
+func TestClassSaysWhyItsBrokerRefuses(t *testing.T) {
+	tier.Nightly(t)
+	t.Parallel()
+	broker, b := startBroker(t), startBrowser(t, browserOptions{})
+	for address, want := range map[string]string{
+		strings.Replace(broker, "p%40ss", "wrong", 1): "refuses the user name or the password",
+		broker + "#topic=read-only":                   "does not pass on what this user writes to the topic read-only",
+	} {
+		folder := t.TempDir()
+		must.Succeed(t, makeSite(folder, address))
+		site := below(t, "/school", http.FileServer(http.Dir(folder)))
+		teacher, link := b.openClass(site)
+		teacher.find(".notice-line[role=alert]").wantText(want)
+		code := teacher.find(".letters").wantText(" ")
+		b.openAs(link).find("class-status").wantText("no connection")
+		typist := b.openAs(site + "join/")
+		typist.field("Code").fill(code + kb.Enter)
+		typist.find("main [role=status]").wantText(want)
+	}
 }

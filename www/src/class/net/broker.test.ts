@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setImmediate as settle } from "node:timers/promises";
 
 import { splitPacket, openBroker, packet, type Socket } from "./broker";
 import type { Peer } from "./peer";
@@ -10,6 +11,7 @@ interface Received {
   peers?: Peer[];
   peer?: Peer;
   payload?: string;
+  text?: string;
 }
 
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
@@ -58,12 +60,12 @@ class BrokerSocket {
       assert.equal(body[7]! & 0xc0, needsLogin ? 0xc0 : 0, "the flags for a user name and a password");
       assert.deepEqual(login.map(text), needsLogin ? ["mia", "p@ss"] : []);
       this.#will = [topic!, will!];
-      this.answer(0x20, [0, 0]);
+      this.answer(0x20, [0, this.url.hostname === "other-password.example" ? 5 : 0]);
     } else if (first === 0x82) {
       this.#topics = BrokerSocket.fields(body.subarray(2), 1).map(text);
       BrokerSocket.all.add(this);
       this.answer(0x90, [0, 1, 0, 0]);
-    } else if (first === 0x30) BrokerSocket.pass(body);
+    } else if (first === 0x30 && this.url.hostname !== "read-only.example") BrokerSocket.pass(body);
     else if (first === 0xc0) this.answer(0xd0, []);
   }
 
@@ -141,6 +143,22 @@ test("a broker that needs no login gets neither a user name nor a password", asy
   const atTeacher = open(person(1, "teacher"), "open.example");
   assert.deepEqual(await atTeacher.next(), { type: "welcome", peers: [] });
   atTeacher.socket.close();
+});
+
+test("a page learns that the broker refuses its password, or drops its messages", async (t) => {
+  Object.assign(globalThis, { WebSocket: BrokerSocket, window: globalThis });
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  for (const [host, reason] of [
+    ["other-password.example", /refuses the user name or the password/],
+    ["read-only.example", /does not pass on what this user writes to the topic school/],
+  ] as const) {
+    const page = open(person(1, "teacher"), `mia:p%40ss@${host}`);
+    await settle();
+    t.mock.timers.tick(5000);
+    const { type, text } = await page.next();
+    assert.equal(type, "error");
+    assert.match(text!, reason);
+  }
 });
 
 test("splitPacket handles every length encoding, and rejects oversized packets", () => {

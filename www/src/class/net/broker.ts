@@ -4,6 +4,7 @@
 // The topics TOPIC/teacher and TOPIC/student reach all pages of that kind, and TOPIC/ID reaches the pages of one
 // person. Each message is JSON, names its sender in the field `peer`, and has one of these types:
 //
+//   echo    goes to the sender's own topic, because MQTT does not report a message that the broker drops
 //   ping    asks the other pages to reply with joined
 //   joined  announces the sender; it is repeated every announceEvery
 //   left    is the sender's last will, which the broker publishes when its connection ends
@@ -37,6 +38,7 @@ const keepAliveSeconds = 15;
 const announceEvery = 10_000;
 const goneAfter = 35_000;
 const minDiscoveryTime = 200;
+const echoTimeout = 5000;
 /** The maximum packet size, in bytes. */
 const maxPacketSize = 1 << 17;
 const maxPeers = 1024;
@@ -94,7 +96,8 @@ function workerInterval(ms: number, fn: () => void): () => void {
 export function openBroker(address: string, token: string, me: Peer): Socket {
   const url = new URL(address.replace("mqtt+", "")),
     options = new URLSearchParams(url.hash.slice(1));
-  const topic = `${options.get("topic") ?? "tabraft"}/${token}`,
+  const prefix = options.get("topic") ?? "tabraft",
+    topic = `${prefix}/${token}`,
     kind = me.kind === "teacher" ? "student" : "teacher";
   // Some brokers that need no login refuse an empty one.
   const login = url.username || url.password ? [url.username, url.password].map(decodeURIComponent) : [];
@@ -121,7 +124,17 @@ export function openBroker(address: string, token: string, me: Peer): Socket {
     const gone = peers.get(incarnation);
     if (gone && peers.delete(incarnation) && welcomed) emit({ type: "left", peer: gone.peer });
   };
+  const refuse = (text: string) => {
+    emit({ type: "error", code: "broker", text });
+    socket.close();
+  };
   const onMessage = ({ type, peer, payload }: Partial<Message>) => {
+    if (type === "echo" && peer?.incarnation === me.incarnation) {
+      // The broker passes messages on in order, so the other pages have our "ping". Wait two more round trips for their
+      // replies.
+      clearTimeout(gather);
+      gather = window.setTimeout(welcome, Math.max(minDiscoveryTime, 2 * (performance.now() - asked)));
+    }
     if (!isPeer(peer, kind)) return;
     if (type === "left") return removePeer(peer);
     const isNew = !peers.has(peer.incarnation);
@@ -139,20 +152,18 @@ export function openBroker(address: string, token: string, me: Peer): Socket {
       socket.send(
         packet(subscribe, [0, 1, ...encodeString(`${topic}/${me.kind}`), 0, ...encodeString(`${topic}/${me.id}`), 0]),
       );
-    } else if (first === connack || (first === suback && (body[2]! | body[3]!) !== 0)) {
-      console.warn(
-        "tabraft: the MQTT broker refuses this page: the login is missing or wrong, or the user may not read",
-        topic,
-      );
-      socket.close();
+    } else if (first === connack) {
+      const isLogin = body[1] === 4 || body[1] === 5;
+      refuse(`the broker refuses ${isLogin ? "the user name or the password" : `the connection (code ${body[1]})`}`);
+    } else if (first === suback && (body[2]! | body[3]!) !== 0) {
+      refuse(`the broker does not let this user read the topic ${prefix}`);
     } else if (first === suback) {
       asked = performance.now();
       publishTo(kind, "ping");
-      socket.send(packet(ping, []));
+      publishTo(me.id, "echo");
+      const dropsMessages = `the broker does not pass on what this user writes to the topic ${prefix}`;
+      gather = window.setTimeout(() => refuse(dropsMessages), echoTimeout);
     } else if (first === pong) {
-      // The broker answers in order, so it has already delivered our "ping" message to the other pages. Wait two more
-      // round trips for their replies.
-      if (!gather) gather = window.setTimeout(welcome, Math.max(minDiscoveryTime, 2 * (performance.now() - asked)));
       emit({ type: "pong" });
     } else if (first === publish) {
       const text = new TextDecoder().decode(body.subarray(2 + ((body[0]! << 8) | body[1]!)));

@@ -12,8 +12,8 @@ export interface SignalingListener {
   joined(peer: Peer): void;
   left(peer: Peer): void;
   signal(from: Peer, payload: Uint8Array): void;
-  /** The connection was lost, or could not be established. */
-  lost(): void;
+  /** The connection was lost, or could not be established. If a broker has refused it, `refusal` says why. */
+  lost(refusal: string): void;
 }
 
 interface Message {
@@ -21,6 +21,8 @@ interface Message {
   peer?: Peer;
   peers?: Peer[];
   payload?: string;
+  code?: string;
+  text?: string;
 }
 
 /**
@@ -41,6 +43,8 @@ const sendBurst = 500;
 export class Signaling {
   #socket: Socket | undefined;
   #connected = false;
+  /** Why a broker has refused the latest connection, or "". */
+  #refusal = "";
   #failures = 0;
   #retryTimer = 0;
   /** When the connection counts as lost, unless a message arrives first. */
@@ -98,6 +102,7 @@ export class Signaling {
       ? openBroker(this.address, this.token, this.me)
       : new WebSocket(this.address, `tabraft.1.${this.token}.${id}.${incarnation}.${kind}`);
     this.#socket = socket;
+    this.#refusal = "";
     this.#deadline = performance.now() + idleTimeout;
     socket.onclose = () => {
       if (this.#socket === socket) this.#disconnect();
@@ -121,7 +126,7 @@ export class Signaling {
       () => this.#connect(),
       Math.random() * Math.min(longestRetry, firstRetry * 2 ** this.#failures++),
     );
-    this.listener.lost();
+    this.listener.lost(this.#refusal);
   }
 
   /** Checks the connection immediately, because the network may have changed. */
@@ -133,7 +138,7 @@ export class Signaling {
     }
   }
 
-  #receive({ type, peer, peers, payload }: Message): void {
+  #receive({ type, peer, peers, payload, code, text }: Message): void {
     if (type === "welcome") {
       this.#connected = true;
       this.#failures = 0;
@@ -142,6 +147,7 @@ export class Signaling {
     else if (type === "joined" && peer) this.listener.joined(peer);
     else if (type === "left" && peer) this.listener.left(peer);
     else if (type === "signal" && peer && payload) this.listener.signal(peer, fromBase64(payload));
+    else if (type === "error" && code === "broker") this.#refusal = `This site cannot hold a class, because ${text}.`;
   }
 
   #flush(): void {

@@ -15,12 +15,13 @@ import type { Mismatch } from "../model/protocol";
 import { readQuestion, unknownGuess, unknownText, type Question } from "../model/question";
 
 /** The state of the connection to the teacher's page. */
-export type Connection = "here" | "away" | "offline" | "out" | "full" | Mismatch;
+export type Connection = "here" | "away" | "offline" | "refused" | "out" | "full" | Mismatch;
 
 const connectionText: Record<Connection, string> = {
   here: "Connected to your teacher.",
   away: "Your teacher is offline. Keep working: your progress is sent later.",
   offline: "You are offline. Keep working: your progress is sent when you reconnect.",
+  refused: "This site's broker refuses the class. Tell your teacher, whose page says why. Your progress is kept.",
   out: "Your teacher has removed you from the class. If that was a mistake, ask to be restored.",
   full: "The class is full, so your teacher does not get your progress. Tell your teacher, who can make space.",
   older: "Your teacher's page is too old for this one. Ask your teacher to reload it. Your progress is kept.",
@@ -31,6 +32,7 @@ const connectionText: Record<Connection, string> = {
 const connectionLabel: Record<Exclude<Connection, "here">, string> = {
   away: "teacher away",
   offline: "offline",
+  refused: "no connection",
   out: "removed",
   full: "class full",
   older: "teacher must reload",

@@ -86,7 +86,12 @@ function findClass(code: string): void {
       welcome: ask,
       joined: ask,
       left: () => undefined,
-      lost: () => undefined,
+      lost: (refusal) => {
+        if (!refusal) return;
+        clearTimeout(waiting);
+        set(form, "aria-busy", false);
+        say(status, refusal);
+      },
       signal: (_, key) => {
         if (codeOf(key) === code) openClass(key);
       },

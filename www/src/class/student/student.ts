@@ -119,11 +119,15 @@ function start(code: string): void {
     cipher = new Cipher(secret, key);
   /** The incarnations of the teacher's page from which an authentic message has arrived. */
   const teachers = new Set<string>();
-  let connected = false,
+  let connection: "open" | "offline" | "refused" = "offline",
     loading = false,
     typingTimer = 0;
 
-  const contact = (): Connection => member.refusal ?? (!connected ? "offline" : teachers.size > 0 ? "here" : "away");
+  const contact = (): Connection => {
+    if (member.refusal) return member.refusal;
+    if (connection !== "open") return connection;
+    return teachers.size > 0 ? "here" : "away";
+  };
   const send = (message: object, about = "") =>
     signaling.send(teacher, () => withSender(publicKey, cipher.encrypt(message)), about);
   const sendState = () => send(member.message(isPhone()));
@@ -193,7 +197,7 @@ function start(code: string): void {
     { id, incarnation: newIncarnation(), kind: "student" },
     {
       welcome: (peers) => {
-        connected = true;
+        connection = "open";
         if (peers.some(isTeacher)) sendState();
         draw();
       },
@@ -227,8 +231,8 @@ function start(code: string): void {
         nameServer();
         applyCommands();
       },
-      lost: () => {
-        connected = false;
+      lost: (refusal) => {
+        connection = refusal ? "refused" : "offline";
         teachers.clear();
         draw();
         applyCommands();

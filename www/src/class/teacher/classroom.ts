@@ -33,6 +33,8 @@ const maxRunEvents = 20_000;
 const maxRunRequests = 3;
 const runTimeout = 5000;
 
+const unreachable = "The signaling server is unreachable. Students can keep working while this page reconnects.";
+
 export class Classroom {
   readonly code: string;
   readonly publicKey: Uint8Array;
@@ -40,8 +42,8 @@ export class Classroom {
   readonly changed = new Emitter();
   /** Fires when another tab has deleted the class. This object has then disconnected, and stores nothing more. */
   readonly deleted = new Emitter();
-  /** True from a failed or lost connection to the signaling server until the next one succeeds. */
-  unreachable = false;
+  /** Describes a failed or lost connection to the signaling server, until the next one succeeds. */
+  connectionProblem = "";
   /** False once the browser has failed to store the class. It may not write localStorage again until it restarts. */
   isStored = true;
   #roster: Roster;
@@ -68,7 +70,7 @@ export class Classroom {
       { id: teacher, incarnation: newIncarnation(), kind: "teacher" },
       {
         welcome: () => {
-          this.unreachable = false;
+          this.connectionProblem = "";
           this.#connectedAt = Date.now();
           this.refresh();
         },
@@ -80,8 +82,8 @@ export class Classroom {
           this.#change();
         },
         signal: ({ id, incarnation }, payload) => this.#receive(id, incarnation, payload),
-        lost: () => {
-          this.unreachable = true;
+        lost: (refusal) => {
+          this.connectionProblem = refusal || unreachable;
           this.#roster.lost(Date.now());
           this.#refused.clear();
           this.changed.emit();

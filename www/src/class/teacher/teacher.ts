@@ -142,7 +142,7 @@ function warningText(): string {
     room.isRefusing &&
       `A student could not join, because the class is full with ${maxStudents}. Merge or remove some rows.`,
     refusalText(room.refused),
-    room.unreachable && "The signaling server is unreachable. Students can keep working while this page reconnects.",
+    room.connectionProblem,
     loadError,
   ];
   return warnings.filter(Boolean).join("\n");
