@@ -21,6 +21,8 @@ import { formatCode } from "../net/crypto";
 
 const deleteWarning = "Delete this class with all names and progress? Only a saved file can restore it.";
 const makeSpace = "Save your other classes as files, and delete them from this browser.";
+/** A class that is open can grow beyond what the browser stores. */
+const openOlderFile = "If it is still too large, open an older file of this class first.";
 
 /**
  * Returns the menu and its hidden file input. `report` shows the outcome of an action. `isMadeUp` says that the page
@@ -86,7 +88,7 @@ async function open(room: Classroom, file: File, report: (text: string) => void,
       if (isMadeUp && Object.keys({ ...people, ...said }).length === 0) deleteClass(room.code);
       switchClass(room, code);
     } else {
-      report(`${file.name} cannot be opened: this browser cannot hold it. ${makeSpace}`);
+      report(`${file.name} cannot be opened: this browser cannot hold it. ${makeSpace} ${openOlderFile}`);
     }
   } catch (error) {
     report(`${file.name} cannot be opened: ${(error as Error).message}.`);

@@ -12,7 +12,7 @@ export interface InputFile {
 
 export type Imported = Omit<ReaderAnswer, "problem">;
 
-/** The largest file that can be read, in bytes: MaxArchive in raft/lab/tool/submission. */
+/** The largest file that can be read, in bytes. */
 export const maxFileSize = 16 << 20;
 
 /** The URLs of the program's files. */

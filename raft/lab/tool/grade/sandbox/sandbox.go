@@ -30,8 +30,9 @@ import (
 )
 
 const (
-	// memoryPages is the memory limit of a submission, in pages of 64 KiB.
-	memoryPages = 448 << 20 >> 16
+	// maxMemory is the memory limit of a submission in bytes, and memoryPages the same in pages of 64 KiB.
+	maxMemory   = 448 << 20
+	memoryPages = maxMemory >> 16
 	// clockStep is how far the clock advances on each read, in nanoseconds.
 	clockStep = int64(time.Millisecond) / 1024
 	// epoch is the start of virtual time, 1 January 2000, in Unix seconds.
