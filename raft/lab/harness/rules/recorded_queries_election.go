@@ -52,8 +52,8 @@ func (q *chainBuilder) addLateReadOfTerm() {
 	}
 	state, term := q.valueAt(q.event.server, q.officeVar(), e.Seq), read.Variable.Before(e.Seq)
 	if state != nil && term != nil && guards[check].Seq < min(state.Seq, term.Seq) {
-		q.addCause(e.Line, fmt.Sprintf("read `%s` after the server had stepped down: check the role again after "+
-			"taking the lock", read.Text))
+		q.addCause(e.Line, fmt.Sprintf("read `%s` after the server had stepped down; check the role again "+
+			"before this line", read.Text))
 		q.chain[len(q.chain)-1].Code.Line = read.Line // a literal can span several lines
 		q.addWrite(state)
 	}
