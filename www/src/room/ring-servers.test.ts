@@ -5,7 +5,8 @@ import { serverLabels } from "./ring-servers";
 
 test("the short label of a hosted server is its role, unless it is a follower", () => {
   const labelsOf = (role: Role) => {
-    const member = { id: "B", name: "Bear", role, host: "A", voter: true, reachable: true, removalMs: null } as Member;
+    const hosted = { id: "B", name: "Bear", role, host: "A", voter: true, reachable: true, removalMs: null };
+    const member = { ...hosted, lastIndex: 0, commitIndex: 0 } as Member;
     return serverLabels(member, { id: "A", role: "follower", members: [member] } as State, "").standing;
   };
   assert.deepEqual(labelsOf("leader"), ["leader, in this tab", "leader"]);

@@ -94,7 +94,8 @@ func (p *Points) checkLabNumber(number, letter string) error {
 // checkYearOfParts refuses a part of the service kvraft without a year, because its letters have shifted in 2025.
 func (p *Points) checkYearOfParts() error {
 	if p.Course == nil && p.Service == course.KVRaft && p.Year == 0 {
-		return fmt.Errorf(`the parts of %s depend on the year: add a line such as "year %d"`, p.Service, lastWithoutVersions)
+		return fmt.Errorf(`the parts of %s depend on the year: add a line such as "year %d"`,
+			p.Service, lastWithoutVersions)
 	}
 	return nil
 }

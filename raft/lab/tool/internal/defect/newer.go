@@ -55,7 +55,7 @@ func (c *checker) mayBeNewPackage(importPath string) bool {
 	return c.resolver.Resolve(importPath, c.Folder) == "" && !isTypoOf(path.Base(importPath), siblings)
 }
 
-// standardNames returns what can be selected from an expression, if that is a package or a type of the standard library.
+// standardNames returns what can be selected from an expression that is a package or a type of the standard library.
 func (c *checker) standardNames(x ast.Expr, info *types.Info) (names []string, isStandard bool) {
 	left, _ := x.(*ast.Ident)
 	if name, ok := info.Uses[left].(*types.PkgName); ok {
