@@ -244,6 +244,7 @@ func TestClassShowsMistake(t *testing.T) {
 	if shown := projector.find(".run").wantText(rule); contains(shown, who.Name) || !contains(shown, "S1") {
 		t.Errorf("the projector shows %q", shown)
 	}
+	projector.front() // a hidden tab draws no frames
 	projector.view(1920, 1080, "light")
 	wantInside(t, projector, "a run", views[4])
 }
