@@ -30,7 +30,8 @@ type Config struct {
 	// Certificate, Key and Authority are PEM files: see tlsnet.Files. Authority has the certificates of the CAs.
 	// Without it, all servers must share the Certificate.
 	Certificate, Key, Authority string
-	// Machine must be new for each Start. Start fails if it would apply the log again to one that this process has used.
+	// Machine must be new for each Start, and begin in the same state on every server, because only commands are
+	// replicated. Start fails if it would apply the log again to a machine that this process has used.
 	Machine node.StateMachine
 	// Restore is a file with a Backup. A new cluster begins with its state. All Servers need the same file. It is read
 	// only while Dir is empty.

@@ -3,7 +3,6 @@ package clustertest
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -33,6 +32,7 @@ type Cluster[M node.StateMachine] struct {
 	t          testing.TB
 	newMachine func() M
 	network    *network
+	tls        *tls.Config
 	addresses  []string
 	members    []*member[M]
 	history    *history
@@ -58,7 +58,7 @@ func Run[M node.StateMachine](t *testing.T, servers int, newMachine func() M, te
 }
 
 func run[M node.StateMachine](t testing.TB, servers int, newMachine func() M, test func(*Cluster[M])) {
-	c := &Cluster[M]{t: t, newMachine: newMachine, network: newNetwork(), history: newHistory()}
+	c := &Cluster[M]{t: t, newMachine: newMachine, network: newNetwork(), tls: newTLS(t), history: newHistory()}
 	if servers < 1 {
 		t.Fatalf("a cluster needs a server, and this one has %d", servers)
 	}
@@ -133,8 +133,7 @@ func (c *Cluster[M]) Start(id int) {
 	snapshotIsDue := make(chan struct{}, 1)
 	start := environment.StartServer.(func(server.Config, environment.Environment) (*server.Server, error))
 	s, err := start(server.Config{
-		ID: uint64(id), Servers: c.addresses, Dir: m.dir, Machine: c.history.record(machine),
-		TLS:    &tls.Config{RootCAs: x509.NewCertPool(), Certificates: []tls.Certificate{{}}}, // the network ignores it
+		ID: uint64(id), Servers: c.addresses, Dir: m.dir, Machine: c.history.record(machine), TLS: c.tls,
 		Logger: slog.New(slog.NewTextHandler(c.t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn})),
 	}, environment.Environment{
 		Disk:    func(d *wal.Dir, s *wal.Snapshots) (wal.Store, node.SnapshotStore) { return d, s },

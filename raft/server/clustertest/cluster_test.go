@@ -213,6 +213,28 @@ func TestMethodEqualComparesStates(t *testing.T) {
 	}
 }
 
+// logs is a testing.TB that keeps what the servers log.
+type logs struct {
+	testing.TB
+	output io.Writer
+}
+
+func (l logs) Output() io.Writer { return l.output }
+
+// A failing test prints the servers' warnings, so a false one would send its reader the wrong way.
+func TestHealthyServerLogsNoWarning(t *testing.T) {
+	var output strings.Builder
+	synctest.Test(t, func(t *testing.T) {
+		run(logs{t, &output}, 1, queueWith(""), func(c *Cluster[*queue]) {
+			c.Propose([]byte("add a"))
+			time.Sleep(time.Hour)
+		})
+	})
+	if output.Len() > 0 {
+		t.Errorf("the server has logged:\n%s", &output)
+	}
+}
+
 func TestPartitionedLeaderIsReplacedAndCatchesUpByASnapshot(t *testing.T) {
 	Run(t, 3, queueWith(""), func(t *testing.T, c *Cluster[*queue]) {
 		c.Propose([]byte("add a"))

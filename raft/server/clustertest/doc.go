@@ -10,7 +10,8 @@
 //
 // Run fails the test if the servers' states or results differ, if Apply depends on the order of a map, on a clock or on
 // randomness, or if a snapshot does not bring the state back. It can find only what the test's commands show, so use
-// each kind of command, on a state with several items.
+// each kind of command, on a state with several items. It sees a state only through snapshots and results, so check any
+// other field yourself after a restart.
 //
 // Two machines have the same state if their snapshots are equal, apart from the order of a map's items. If equal states
 // can have other snapshots, give your machine M the method Equal(M) bool.
