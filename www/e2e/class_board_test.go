@@ -204,6 +204,41 @@ func TestWorkWithoutAnOwnerIsCreditedOnlyIfClaimed(t *testing.T) {
 	waitRows(t, desk.open(s.url+"class/"), "Eve Away 0 of", "Gus Lesson 1 · finished 1 of")
 }
 
+// A class does the same lessons, so the next student finds the last one's run in the tab, or repeats it before joining.
+func TestStudentsRepeatALessonInOneTab(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	s := startServer(t)
+	teacher, link := startBrowser(t, browserOptions{}).openClass(s.url)
+	code := teacher.find(".letters").wantText(" ")
+	page := enterName(startBrowser(t, browserOptions{}).open(link), "Ana")
+	takeLesson := func(who string) {
+		stageHas(t, page, "a new run for "+who, `stage.opened && !stage.lastView.done.includes(true)`)
+		playLesson(t, page, who+"'s lesson", "true")
+	}
+	arriveAfresh := func() {
+		page.navigate(s.url + "join/")
+		page.field("Code").fill(code + kb.Enter)
+		page.find(".class-identity").button("I am someone else").click()
+		page.find(".class-identity").button("Start afresh").click()
+	}
+	takeLesson("Ana")
+
+	arriveAfresh()
+	enterName(page, "Ben")
+	takeLesson("Ben")
+	page.find("class-status > button").named("Ben").click()
+	page.find("class-status").button("Leave the class").click()
+	waitTrue(t, page, "the page without the class", loadTimeout, `!document.querySelector("script[src*=student]")`)
+
+	page.button("Start over").click()
+	takeLesson("Cy")
+	arriveAfresh()
+	page.find(".class-identity").button("It is mine").click()
+	enterName(page, "Cy")
+	waitRows(t, teacher, "Ana Away 1 of", "Ben Away 1 of", "Cy Lesson 1 · finished 1 of")
+}
+
 func TestWorkInATabFromBeforeJoiningCounts(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()

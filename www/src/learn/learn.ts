@@ -54,7 +54,7 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
   let progress = lessonProgress(),
     shown = opened,
     number = 0,
-    /** The numbers of goals that are reached at the playhead, and in the saved session. */
+    /** The numbers of goals that are reached at the playhead, and at the end of the history. */
     reached = 0,
     kept = 0;
   const sent = location.hash !== "" && location.hash !== hash; // the teacher has sent the class to another lesson
@@ -161,15 +161,20 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
   };
   /** Ticks the lesson or saves its session, if the history is the student's own. Rewinding changes neither. */
   const keepProgress = (last: View) => {
-    if (last.shared || progress[number]?.done) return;
-    if (!last.done.includes(false)) {
+    if (last.shared) return;
+    const { done, repeats = 0 } = progress[number] ?? {},
+      isFinished = !last.done.includes(false),
+      hasChanged = goalsReached(last) !== kept;
+    kept = goalsReached(last);
+    if (done) {
+      if (isFinished && hasChanged) note({ repeats: repeats + 1 });
+    } else if (isFinished) {
       note({ done: true, story: undefined });
       panel.completed();
-    } else if (goalsReached(last) !== kept) void keep(number, goalsReached(last));
+    } else if (hasChanged) void keep(number, kept);
   };
   /** Saves the session, so that its goals are still reached when the lesson is reopened. */
   const keep = async (lesson: number, goals: number) => {
-    kept = goals;
     const scenario = goals > 0 ? (await stage.link()).replace(/&at=.*/, "") : undefined;
     noteLesson(lesson, { story: scenario });
   };

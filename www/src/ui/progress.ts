@@ -99,6 +99,8 @@ export interface Failure {
 export interface LessonProgress {
   guess?: number;
   done?: boolean;
+  /** How often the lesson was completed again, which on a shared computer may have been by somebody else. */
+  repeats?: number;
   story?: string | undefined;
 }
 

@@ -144,6 +144,17 @@ test("neither a pause nor the week between two classes counts as being stuck", (
   assert.equal(reconnectAfter(7 * 24 * 60), "Gap 1");
 });
 
+test("a student whose work a shared computer delivers is not here, and is not stuck on returning", () => {
+  const { lines, wait, roster, clock } = classOf({});
+  const page = { id: idOf("Ben"), incarnation: "1" };
+  const told: Facts = { name: [1, "Ben"], place: [1, "gap 1"] }; // the page never had the teacher's clock
+  roster.receive(page, { told, absent: true }, clock.now);
+  assert.deepEqual(lines(), ["Nobody is here.", "Away"]);
+  wait(10);
+  roster.receive(page, { told }, clock.now);
+  assert.equal(lines()[1], "Gap 1");
+});
+
 test("a student without a laptop needs no help while the class is in the lab, even if nobody sent it there", (t) => {
   const inLab = { laptop: "yes", place: "gap 1", "gap 1": "done" };
   const { activities, clock, lines, wait, report } = classOf({ Ann: inLab, Pia: { place: "lesson 2" } });

@@ -149,7 +149,8 @@ function studentRow(
   const newest = Math.max(...Object.values(facts).map((fact) => timeOf(fact, now)));
   const seen = present ? now : timeOf(facts[".seen"], now) || newest;
   const graceBegan = getValue(facts, ".seen") === "gone" ? seen : Math.max(seen, opened);
-  const mayReconnect = now - newest <= sessionGap && now - graceBegan < reloadGrace;
+  const hasConnected = ".came" in facts || ".seen" in facts; // otherwise a shared computer has delivered the row
+  const mayReconnect = hasConnected && now - newest <= sessionGap && now - graceBegan < reloadGrace;
   const broken = of("broken").sort();
   return {
     id,

@@ -91,7 +91,8 @@ export class Roster {
     const told = readFacts(given, studentKeys);
     const known = this.people[id] ?? {};
     // Time without progress counts from the arrival, so that nobody is "stuck" since last week's class.
-    const arrives = !this.#pages.has(id) && Object.values(known).every((fact) => now - timeOf(fact, now) > sessionGap);
+    const isNewSession = !known[".came"] || Object.values(known).every((fact) => now - timeOf(fact, now) > sessionGap);
+    const arrives = !this.#pages.has(id) && isNewSession;
     const claim = claimName(this.people, id, nameOf(id, merge(known, told)), now);
     this.#merge({ said: {}, people: { [id]: { ...this.#admitted(known, told, papers), ...claim } } });
     if (absent === true) return { ...this.messageFor(id, now), gotAbsent: true };

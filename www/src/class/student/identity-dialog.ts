@@ -42,6 +42,7 @@ export function askForIdentity(arrival: Arrival, answer: (given: Answer | undefi
         "This browser has the progress and code of ",
         name(lastUser),
         `. Unless they are your own, start afresh. ${whereCodeGoes}`,
+        hasUnownedWork(false) ? " You can then claim the work that was done later." : "",
       ],
       button("Start afresh", () => offerUnownedWork({ isStudent, startsAfresh: true }), { class: "primary" }),
       button("Keep the progress and code", () => offerUnownedWork({ isStudent })),

@@ -55,8 +55,11 @@ export function recordOwner(): void {
 export function unownedWork(keepsOwned: boolean): UnownedWork {
   const owned = ownedWork();
   const isCodeChanged = labMarks().some((mark) => !owned.lab.includes(mark));
+  const lessons = lessonProgress();
+  const isNew = (id: number) => !owned.lessons[id]?.done;
+  const isRepeated = (id: number) => lessons[id]?.repeats !== owned.lessons[id]?.repeats;
   return {
-    lessons: progress().lessons.filter((lesson) => !owned.lessons[lesson]?.done),
+    lessons: progress().lessons.filter((id) => isNew(id) || (!keepsOwned && isRepeated(id))),
     code: isCodeChanged && (keepsOwned || owned.lab.length === 0),
   };
 }
