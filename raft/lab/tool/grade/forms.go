@@ -87,7 +87,7 @@ func (p *Points) lacksPackage(service *staged, s *Selection) bool {
 	case service.Raft == "" && p.UseTextbook && len(missing) == 0:
 		s.Problem = "it imports no Raft that tabraft's could replace"
 	case service.Raft == "" && len(missing) > 0, slices.ContainsFunc(missing, isInFolder):
-		s.Problem = fmt.Sprintf("it imports %s, which is not in the submission", strings.Join(missing, " and "))
+		s.Problem = fmt.Sprintf("it imports %s, which the submission lacks", strings.Join(missing, " and "))
 	default:
 		return false
 	}

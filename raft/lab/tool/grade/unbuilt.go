@@ -39,7 +39,7 @@ func (j *job) explainBuildError(ctx context.Context, err error) {
 		return
 	}
 	if missing := j.Points.missing(j.source); len(missing) > 0 && j.Points.Course == nil { // a course may supply them
-		m.Problem = fmt.Sprintf("it imports %s, which is not in the submission", strings.Join(missing, " and "))
+		m.Problem = fmt.Sprintf("it imports %s, which the submission lacks", strings.Join(missing, " and "))
 		m.setFix("add that package to the submission")
 		return
 	}

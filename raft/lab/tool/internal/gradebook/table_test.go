@@ -143,6 +143,9 @@ Max,Moe,
 	table: "Lab 3;Spring\n# the \"final\n\nLast name;Partner name;First name;Lab 3 (out of 10)\n" +
 		"Doe;Rita Roe;Jane;<2,5>\nRoe;Jane Doe;Rita;<10>\n",
 }, {
+	name: "a title without its space", max: 50, column: "Lab 3", marks: "Jane, , 12",
+	table: "Name,Lab 3 late days,Lab3\nJane,,<12>\n",
+}, {
 	name: "teams in a list", max: 50, marks: "Team A, , 12", says: "missing Max",
 	table: "Name,Team,Grade\nJane,Team A,<12>\nRita,Team A,<12>\nMax,Team B,\n",
 }, {
