@@ -161,6 +161,9 @@ func notCampaigning(q *chainBuilder) {
 // notSending asks why a leader sent no AppendEntries from the event until a time.
 func notSending(until time.Duration) query {
 	return func(q *chainBuilder) {
+		if q.addLongSleep(until) {
+			return
+		}
 		q.addWaitingHeartbeat(until)
 		// An election leads to heartbeats too, but a leader is right not to start one.
 		heartbeats, elections := leadingTo(q.sends(appendEntries)), leadingTo(q.sends(requestVote))
@@ -174,14 +177,42 @@ func notSending(until time.Duration) query {
 	}
 }
 
-// sendingLoop asks for the nearest call that led to the event's request from a function that sleeps or waits.
-func sendingLoop(q *chainBuilder) {
+// addLongSleep adds the line at which the loop that sent the event's heartbeat has slept past a time, and reports
+// whether there is one.
+func (q *chainBuilder) addLongSleep(until time.Duration) bool {
+	if !q.event.is(sent, appendEntries) {
+		return false
+	}
+	send := q.callInLoop()
+	if send == nil {
+		return false
+	}
+	if _, isElection := leadingTo(q.sends(requestVote))[send.Site]; isElection { // that loop is right to sleep long
+		return false
+	}
+	// The loops of earlier terms may still run, but other calls have started them.
+	loop := slices.DeleteFunc(q.ranBetween(send.At, until), func(e *record.Execution) bool {
+		return e.Func != send.Func || e.CalledBy != send.CalledBy
+	})
+	sleep := lastOf(loop, calls("Sleep"))
+	if sleep == nil || sleep != loop[len(loop)-1] || sleep.At > send.At+handOver {
+		return false
+	}
+	q.addCause(sleep.Line, "slept here for more than "+millis(until-sleep.At))
+	return true
+}
+
+// sendingLoop asks for the line of callInLoop.
+func sendingLoop(q *chainBuilder) { q.why(q.callInLoop()) }
+
+// callInLoop returns the nearest call that led to the event's request from a function that sleeps or waits, or nil.
+func (q *chainBuilder) callInLoop() *record.Execution {
 	for e := q.event.mark.Message.Execution(); e != nil; e = e.CalledBy.Execution() {
 		if e.InFunction(waits) != nil {
-			q.why(e)
-			return
+			return e
 		}
 	}
+	return nil
 }
 
 // sends selects the statements that send a kind of request.

@@ -22,6 +22,8 @@ type slip struct {
 	in []string
 	// says is a pattern that each report has, and untrue one for claims that do not hold of this Raft.
 	says, untrue string
+	// shows is a pattern that the report of the replay has.
+	shows string
 }
 
 func replace(pairs ...string) []string { return pairs }
@@ -73,7 +75,7 @@ var slips = []slip{
 	{name: "shared-reply", changes: replace("reply := RequestVoteReply{}", "", "votes := 1",
 		"votes := 1\nreply := RequestVoteReply{}")},
 
-	// A duration has no unit, or the wrong one.
+	// A duration has no unit, or is wrong.
 	{name: "heartbeat-sleep-without-unit", changes: replace("110 * time.Millisecond", "110"),
 		in: in("heartBeat"), says: `110ns.*unit`, untrue: neverWaits},
 	{name: "heartbeat-timer-without-unit", changes: replace("time.Sleep(110 * time.Millisecond)", "<-time.After(110)"),
@@ -84,6 +86,11 @@ var slips = []slip{
 		in: in("resetTimer")},
 	{name: "timeout-in-seconds", changes: replace("rand.Intn(200)) * time.Millisecond", "rand.Intn(200)) * time.Second"),
 		in: in("resetTimer")},
+	{name: "heartbeat-sleep-too-long", changes: replace("110 * time.Millisecond", "1000 * time.Millisecond"),
+		in: in("heartBeat"), shows: `slept here for more than`},
+
+	// A comparison is the wrong way round.
+	{name: "heartbeats-only-to-itself", changes: replace("if i != rf.me {", "if i == rf.me {"), in: in("heartBeat")},
 
 	// A go is missing.
 	{name: "ticker-without-go", changes: replace("go rf.ticker()", "rf.ticker()"), in: in("Make")},
@@ -166,6 +173,9 @@ func (s slip) check(t *testing.T, run, replay engine.Result) {
 		if !matches(s.says, text) {
 			t.Errorf("a report lacks %q", s.says)
 		}
+	}
+	if !matches(s.shows, report) {
+		t.Errorf("the replay's report lacks %q", s.shows)
 	}
 	code := cmp.Or(replay.Failure, replay.Beyond).FirstPlace()
 	if code == nil {
