@@ -122,8 +122,9 @@ func (r *testRun) goTest(sh *shell, tests []test, flags ...string) error {
 		if packages = strings.Fields(listed); len(packages) == 0 {
 			continue
 		}
-		// Many tests wait for timers and sockets, so more packages run at a time than there are processors.
-		common := []string{"test", "-json", "-vet=off", "-timeout=40m", "-p", strconv.Itoa(runtime.NumCPU() + 1)}
+		// Many tests wait for timers and sockets, so more packages run at a time than there are processors. The timeout
+		// only detects hangs: on two busy cores, the browser tests alone take 40 minutes.
+		common := []string{"test", "-json", "-vet=off", "-timeout=70m", "-p", strconv.Itoa(runtime.NumCPU() + 1)}
 		if module != "." { // Go's test cache cannot see the programs and browsers that these tests use
 			common = append(common, "-count=1")
 		}
