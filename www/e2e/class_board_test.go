@@ -262,7 +262,7 @@ const failingClass = `((kinds) => {
 	const why = "S1 became leader of term 3 with the votes of S1 and S2, but S2 had voted for S0 in that term. ".repeat(3);
 	for (let i = 0; i < 30; i++) {
 		const failure = i < 20 ? JSON.stringify({ title: "UnreliableAgree" + i % kinds + " fails", why, rule: "" }) : "";
-		const facts = { name: names[i % names.length], place: "gap 3", laptop: "yes", failure };
+		const facts = { name: names[i % names.length], place: "gap 3", laptop: "yes", failure, ".came": "" };
 		stored.people[(i + 1).toString(16).padStart(16, "0")] =
 			Object.fromEntries(Object.entries(facts).map(([key, value]) => [key, [at + kinds, value]]));
 	}
