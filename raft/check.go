@@ -8,7 +8,7 @@ import (
 // check.go rejects messages that no correct server sends, so that the code for the paper's rules can trust its input.
 
 // check returns an error for a message that no correct server sends. It changes nothing.
-func (c *Core) check(m Message) error {
+func (c *Core) check(m *Message) error {
 	if m.To != c.cfg.ID {
 		return fmt.Errorf("it is addressed to %s", m.To)
 	}
@@ -27,15 +27,15 @@ func (c *Core) check(m Message) error {
 			return fmt.Errorf("a candidate for term %d whose log ends in term %d", m.Term, m.LogTerm)
 		}
 	case AppendEntries:
-		if err := c.checkLeader(&m); err != nil {
+		if err := c.checkLeader(m); err != nil {
 			return err
 		}
 		return c.checkAppend(m)
 	case InstallSnapshot:
-		if err := c.checkLeader(&m); err != nil {
+		if err := c.checkLeader(m); err != nil {
 			return err
 		}
-		return c.checkChunk(&m)
+		return c.checkChunk(m)
 	case AppendEntriesReply, InstallSnapshotReply:
 		if c.role != Leader || m.Term != c.currentTerm {
 			return nil
@@ -47,7 +47,7 @@ func (c *Core) check(m Message) error {
 			return fmt.Errorf("it answers round %d, the latest is %d", m.Round, c.reads.round)
 		}
 	case TimeoutNow:
-		return c.checkLeader(&m)
+		return c.checkLeader(m)
 	case RequestVoteReply:
 		countsAsVote := c.role == Candidate && m.Term == c.currentTerm && !m.Reject
 		if countsAsVote && c.saves.durable < c.voteSeq {
@@ -71,11 +71,11 @@ func (c *Core) checkLeader(m *Message) error {
 	return nil
 }
 
-func (c *Core) checkAppend(m Message) error {
+func (c *Core) checkAppend(m *Message) error {
 	if (m.LogIndex == 0) != (m.LogTerm == 0) || m.LogTerm > m.Term {
 		return fmt.Errorf("entry %d of term %d in a message of term %d", m.LogIndex, m.LogTerm, m.Term)
 	}
-	if c.contradicts(&m, Position{m.LogTerm, m.LogIndex}) {
+	if c.contradicts(m, Position{m.LogTerm, m.LogIndex}) {
 		return fmt.Errorf("it follows an entry %d that differs from the committed one", m.LogIndex)
 	}
 	term := max(1, m.LogTerm)
@@ -85,7 +85,7 @@ func (c *Core) checkAppend(m Message) error {
 				e.Index, e.Term, m.LogIndex+uint64(i), term, m.Term)
 		}
 		term = e.Term
-		if c.contradicts(&m, Position{e.Term, e.Index}) {
+		if c.contradicts(m, Position{e.Term, e.Index}) {
 			return fmt.Errorf("it would change the committed entry %d", e.Index)
 		}
 		if !e.Kind.known() {

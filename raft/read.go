@@ -79,7 +79,7 @@ func (c *Core) ReadIndex(now time.Duration) (ticket uint64, err error) {
 	return c.lastTicket, nil
 }
 
-func (c *Core) handleReadIndex(m Message) {
+func (c *Core) handleReadIndex(m *Message) {
 	if c.role == Leader && c.peer(m.From) != nil && c.reads.waitingOf(m.From) < maxReadsOf {
 		c.reads.waiting = append(c.reads.waiting, readRequest{from: m.From, ticket: m.Hint})
 	}
@@ -94,7 +94,7 @@ func (r *reads) waitingOf(id ID) (n int) {
 	return n
 }
 
-func (c *Core) handleReadIndexReply(m Message) {
+func (c *Core) handleReadIndexReply(m *Message) {
 	if c.leader == m.From && len(c.answered) < maxReads {
 		c.answered = append(c.answered, Read{m.Hint, m.LogIndex})
 	}
@@ -195,7 +195,7 @@ func (c *Core) answerReads(round uint64) {
 }
 
 // heard records a follower's reply, and the round that it answers.
-func (c *Core) heard(p *progress, m Message) {
+func (c *Core) heard(p *progress, m *Message) {
 	p.lastHeard = c.now
 	if m.Round > p.round {
 		p.round = m.Round

@@ -237,7 +237,7 @@ func (c *Core) quorumActive() bool {
 
 // handleAppend is the receiver's side of AppendEntries (Figure 2). The
 // message's term is current and check has passed.
-func (c *Core) handleAppend(m Message) {
+func (c *Core) handleAppend(m *Message) {
 	c.hearLeader(m)
 	if !c.log.matches(m.LogIndex, m.LogTerm) {
 		hint := c.log.lastNotAfter(m.LogIndex, m.LogTerm)
@@ -263,7 +263,7 @@ func (c *Core) handleAppend(m Message) {
 }
 
 // hearLeader records a message from the leader of this term.
-func (c *Core) hearLeader(m Message) {
+func (c *Core) hearLeader(m *Message) {
 	c.blocksVote = false
 	c.role, c.leader, c.votes = Follower, m.From, nil
 	c.leaderContact, c.justWoke = c.now, false
@@ -272,7 +272,7 @@ func (c *Core) hearLeader(m Message) {
 
 // acknowledge tells the leader that our log matches its log up to index. A heartbeat is answered at once, acknowledging
 // only the durable part of the log, so that slow storage does not look like a crashed server.
-func (c *Core) acknowledge(m Message, index uint64, heartbeat bool) {
+func (c *Core) acknowledge(m *Message, index uint64, heartbeat bool) {
 	reply := Message{Type: AppendEntriesReply, From: c.cfg.ID, To: m.From, Term: c.currentTerm,
 		Round: m.Round, LogIndex: index}
 	if heartbeat && c.saves.hardIsDurable(c.hardState()) {
@@ -305,7 +305,7 @@ func (c *Core) appendReceived(es []Entry) {
 }
 
 // handleAppendReply is the leader's side of AppendEntries.
-func (c *Core) handleAppendReply(m Message) {
+func (c *Core) handleAppendReply(m *Message) {
 	p := c.peer(m.From)
 	if c.role != Leader || p == nil {
 		return
@@ -338,7 +338,7 @@ func (c *Core) handleAppendReply(m Message) {
 // handleRefusal handles a rejected AppendEntries by moving p.next back to where the logs may match. It starts at the
 // follower's hint, and skips our entries whose terms are later than the follower's term there. It ignores stale
 // rejections, and those of heartbeats that have overtaken entries.
-func (c *Core) handleRefusal(p *progress, m Message) {
+func (c *Core) handleRefusal(p *progress, m *Message) {
 	notForCurrentProbe := p.probing && m.LogIndex != p.next-1
 	stale := m.LogIndex <= p.match || p.snapshot != nil || notForCurrentProbe
 	overtook := !p.probing && c.mayBeInFlight(p)

@@ -142,7 +142,7 @@ func (c *Core) sendChunk(p *progress, limit int) {
 
 // handleSnapshotReply records how much of the snapshot has arrived. Once the whole snapshot is installed and stored,
 // the follower sends an AppendEntriesReply instead.
-func (c *Core) handleSnapshotReply(m Message) {
+func (c *Core) handleSnapshotReply(m *Message) {
 	p := c.peer(m.From)
 	if c.role != Leader || p == nil {
 		return
@@ -177,7 +177,7 @@ func (in *incoming) is(m *Message) bool {
 
 // handleInstall is the receiver's side of InstallSnapshot (Figure 13). The
 // message's term is current and check has passed.
-func (c *Core) handleInstall(m Message) {
+func (c *Core) handleInstall(m *Message) {
 	c.hearLeader(m)
 	if m.LogIndex <= c.commitIndex {
 		c.incoming = incoming{}
@@ -185,7 +185,7 @@ func (c *Core) handleInstall(m Message) {
 		return
 	}
 	in := &c.incoming
-	if !in.is(&m) {
+	if !in.is(m) {
 		*in = incoming{term: m.Term, size: m.Chunk.Size,
 			Snapshot: Snapshot{Index: m.LogIndex, Term: m.LogTerm, External: m.Chunk.External}}
 	}

@@ -90,7 +90,7 @@ func (c *Core) stepDownToBest() {
 }
 
 // handleTimeoutNow starts an election at the leader's request, if this server is a voter.
-func (c *Core) handleTimeoutNow(m Message) {
+func (c *Core) handleTimeoutNow(m *Message) {
 	noOtherLeader := c.leader == m.From || c.leader == None
 	eligible := c.Configuration().IsVoter(c.cfg.ID) && c.mayCampaign()
 	if noOtherLeader && c.role != Candidate && eligible {

@@ -8,7 +8,7 @@ var checkMutants = []mutant{
 	{name: "vote counted before it was requested", rule: "check: impossible messages",
 		old: "if countsAsVote && c.saves.durable < c.voteSeq {", new: "if countsAsVote && false {"},
 	{name: "committed entry may be changed", rule: "check: impossible messages",
-		old: "if c.contradicts(&m, Position{e.Term, e.Index}) {", new: "if false {"},
+		old: "if c.contradicts(m, Position{e.Term, e.Index}) {", new: "if false {"},
 	{name: "any entry matches a compacted one", rule: "check: impossible messages",
 		old: "return at.Term > c.log.baseTerm", new: "return false"},
 	{name: "two leaders in a term accepted", rule: "check: Election Safety",

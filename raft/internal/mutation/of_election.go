@@ -95,7 +95,7 @@ var electionMutants = []mutant{
 	{name: "pre-vote granted for a term that is not later", rule: "dissertation 9.6",
 		old: "if m.Term > c.currentTerm && c.mayVoteFor(", new: "if c.mayVoteFor("},
 	{name: "pre-vote granted to a log that is behind", rule: "dissertation 9.6: 5.4.1 holds",
-		old: "if m.Term > c.currentTerm && c.mayVoteFor(&m) {", new: "if m.Term > c.currentTerm {"},
+		old: "if m.Term > c.currentTerm && c.mayVoteFor(m) {", new: "if m.Term > c.currentTerm {"},
 	{name: "a granted pre-vote counts as contact with a leader", rule: "pre-vote changes nothing", bugs: []int{7},
 		old: "c.send(Message{Type: RequestPreVoteReply, To: m.From, Term: m.Term})",
 		new: "c.leaderContact = c.now\n\t\tc.drawElectionDeadline()\n\t\tc.send(Message{Type: RequestPreVoteReply, " +
@@ -119,7 +119,7 @@ var electionMutants = []mutant{
 	{name: "vote not repeated to the same candidate", rule: "Figure 2, RequestVote 2: null or candidateId",
 		old: "(c.votedFor == None || c.votedFor == m.From)", new: "(c.votedFor == None)"},
 	{name: "votes for a log that is behind", rule: "Figure 2, RequestVote 2: up-to-date (5.4.1)",
-		old: "grant := (c.votedFor == None || c.votedFor == m.From) && c.mayVoteFor(&m)",
+		old: "grant := (c.votedFor == None || c.votedFor == m.From) && c.mayVoteFor(m)",
 		new: "grant := c.votedFor == None || c.votedFor == m.From"},
 	{name: "vote not remembered", rule: "Figure 2, persistent state: votedFor",
 		old: "c.votedFor = m.From\n", new: ""},
