@@ -71,7 +71,7 @@ func TestREADMEQuotesTheManualsFigures(t *testing.T) {
 		{"closing the leader | # ms; # to # ms", benchmarks,
 			"| Tab closed |*|*|\n| The same in new tabs | # ms | # to # ms |"},
 		{"timeout of # to # ms", benchmarks, "timeout of # to # ms"},
-		{"# in flight | #/s | #/s", benchmarks, "| 1 |*|*|*|*|*|*|\n| # |*|*|*| # | # |"},
+		{"# in flight | #/s | #/s", benchmarks, "| 1 |*|*|*|\n| Commits of 100 bytes | # | #/s | #/s |"},
 	} {
 		quoted := findFigures(t, "README.md", rest, c.readme)
 		original := findFigures(t, c.page, doctest.Read(t, "www/docs/"+c.page), c.original)
