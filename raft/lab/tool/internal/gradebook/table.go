@@ -115,7 +115,11 @@ func FillTable(file []byte, o TableOptions, all []*Grade) (*Filled, error) {
 		}
 		switch {
 		case len(perhaps) > 0:
-			f.Doubts = append(f.Doubts, fmt.Sprintf("%s (perhaps %s)", who, strings.Join(perhaps, " or ")))
+			doubt := "perhaps " + strings.Join(perhaps, " or ")
+			if t.export != nil && len(t.rowKeys(row).name) == 0 {
+				doubt += ", but the row has no name"
+			}
+			f.Doubts = append(f.Doubts, fmt.Sprintf("%s (%s)", who, doubt))
 		case m == nil:
 			f.Missing = append(f.Missing, who)
 		case t.hasExtraCells(row):

@@ -278,6 +278,10 @@ Participant 2,Rita Roe,,100.00
 			"Jane Doe (perhaps Jane Doe), Jane Doe (perhaps Jane Doe)"},
 		{"another number", worksheet, "Jane Doe, 3, 0\nRita Roe, 2, 0", "Participant 1 Jane Doe (perhaps Jane Doe)"},
 		{"another name", worksheet, "Team A, 1, 0\nRita Roe, 2, 0", "Participant 1 Jane Doe (perhaps Team A)"},
+		{"an empty name", strings.Replace(worksheet, "Jane Doe", "", 1), "Jane Doe, 1, 0\nRita Roe, 2, 0",
+			"Participant 1 (perhaps Jane Doe, but the row has no name)"},
+		{"no column of names", "Identifier,Grade,Maximum Grade\nParticipant 1,,100.00\n", "Jane Doe, 1, 0",
+			"Participant 1 (perhaps Jane Doe, but the row has no name)"},
 	} {
 		got, err := FillTable([]byte(test.table), TableOptions{Max: 50}, marks(t, test.marks))
 		if err != nil || strings.Contains(string(got.Table), "Jane Doe,0") || got.says() != "doubts "+test.says {
