@@ -22,13 +22,15 @@ export function rememberedAs<T extends object>(name: string, otherwise: T): T {
   }
 }
 
-/** Stores a value in localStorage. */
-export function remember(name: string, value: string): void {
+/** Stores a value in localStorage. Returns false if it only lasts as long as the page. */
+export function remember(name: string, value: string): boolean {
   try {
     setItem(name, value);
     fallback.delete(name);
+    return true;
   } catch {
     fallback.set(name, value);
+    return false;
   }
 }
 

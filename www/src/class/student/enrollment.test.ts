@@ -6,7 +6,7 @@ import { freshStart, noteCodeChecksum, noteQuizResult, noteLab, noteLesson, prog
 import { codeOf, keysOf, readKey } from "../net/crypto";
 import { arrivalIn, identify, joinClass, leaveClass, memberOf } from "./enrollment";
 import { unownedWork } from "./ownership";
-import { classKey } from "../../membership/entry";
+import { classKey, membershipKey } from "../../membership/entry";
 
 const teacher = keysOf().publicKey;
 const otherTeacher = keysOf().publicKey;
@@ -20,10 +20,13 @@ const afresh = { isStudent: false, startsAfresh: true };
 
 /** Each test begins in a browser in which Ana has joined the class, and has done some work. */
 let ana = "";
+let items = new Map<string, string>();
+/** What a tab reads in place of the items, if the browser has not yet told it of another tab's writes. */
+let staleItems: Map<string, string> | undefined;
 beforeEach(() => {
-  const items = new Map<string, string>();
+  items = new Map();
   const localStorage = {
-    getItem: (key: string) => items.get(key) ?? null,
+    getItem: (key: string) => (staleItems ?? items).get(key) ?? null,
     setItem: (key: string, value: string) => items.set(key, value),
     removeItem: (key: string) => items.delete(key),
   };
@@ -160,7 +163,7 @@ for (const name of ["Bob", "Ana"]) {
 
 test("in the memberships of an earlier version, the names say whose work the browser has", () => {
   workInOtherClass("Bob");
-  for (const key of [code, otherCode].map((one) => `${classKey}.${one}`))
+  for (const key of [code, otherCode].map(membershipKey))
     remember(key, JSON.stringify({ ...(JSON.parse(remembered(key)!) as object), user: undefined }));
   joinClass(teacher);
   assert.equal(arrivalIn(code)?.isLastUser, false);
@@ -205,4 +208,42 @@ test("a guess without an owner counts for nobody", () => {
   joinClass(teacher);
   identify(code, same);
   assert.deepEqual(progress().guesses, { 1: 2 });
+});
+
+const changesOfUser: Record<string, (() => void)[]> = {
+  "a link is opened": [() => joinClass(teacher)],
+  "another student's own link is opened": [() => joinClass(teacher, keysOf().secretKey)],
+  "she leaves and somebody arrives": [() => leaveClass(code), () => joinClass(teacher)],
+  "a new student starts afresh": [() => joinClass(teacher), () => identify(code, afresh)],
+  "a new student takes over and types a name": [
+    () => joinClass(teacher),
+    () => identify(code, takesOver),
+    () => memberOf(code).rename("Zed"),
+  ],
+};
+
+for (const [change, steps] of Object.entries(changesOfUser)) {
+  test(`a tab of Ana that learns late that ${change} does not undo that`, () => {
+    const tab = memberOf(code);
+    const before = new Map(items);
+    const observe = () => [arrivalIn(code), memberOf(code).membership];
+    for (const step of steps) step();
+    const expected = observe();
+    staleItems = before;
+    tab.receive({ said: {}, at: Date.now(), got: "" });
+    tab.recordProgress({ "lesson 2": "done" });
+    staleItems = undefined;
+    assert.deepEqual(observe(), expected);
+    assert.equal(tab.membership, undefined);
+  });
+}
+
+test("a membership stays stored if the storage has no space for a second copy", () => {
+  localStorage.setItem = (key, value) => {
+    if (!items.has(key)) throw new Error("QuotaExceededError");
+    items.set(key, value);
+  };
+  joinClass(teacher);
+  const stored = JSON.parse(items.get(membershipKey(code))!) as { secret: string; previous: string };
+  assert.deepEqual([stored.secret, stored.previous], [ana, "Ana"]);
 });
