@@ -21,6 +21,9 @@ type Bootstrap struct {
 	First *raft.Save
 	// Digest identifies First. Servers with different digests do not bootstrap a cluster together.
 	Digest uint64
+	// State identifies the state in which the state machine begins, or is 0. Servers that both have one bootstrap a
+	// cluster together only if it is the same.
+	State uint64
 	// Cluster is this server's proposal for the cluster's id. It must be random and not 0. A server that keeps its
 	// proposal until it leaves PhaseBootstrap can resume after a crash even while another initial voter is down. The
 	// server must discard the proposal after that phase, and after a rollback, because other servers take it as proof
@@ -59,8 +62,8 @@ func beginBootstrap(cfg *Config, core *raft.Core) (*bootstrapping, error) {
 		return nil, errors.New("a Bootstrap needs a Cluster, and this server among its voters")
 	}
 	return &bootstrapping{first: b.First, Bootstrap: recovery.Bootstrap{
-		Self: cfg.ID, First: first.Report(), Proposal: b.Cluster, Digest: b.Digest, Majority: cfg.BootstrapWithMajority,
-		Restores: b.First.Snapshot != nil,
+		Self: cfg.ID, First: first.Report(), Proposal: b.Cluster, Digest: b.Digest, State: b.State,
+		Majority: cfg.BootstrapWithMajority, Restores: b.First.Snapshot != nil,
 	}}, nil
 }
 

@@ -36,7 +36,7 @@ const (
 const unfinishedRestore = "a restore is unfinished: start all servers with Restore, or move this directory away"
 
 // setClusterIdentity sets the fields of a node.Config that say which cluster the server belongs to.
-func setClusterIdentity(c *node.Config, log *wal.Log, cfg *Config) error {
+func setClusterIdentity(c *node.Config, log *wal.Log, cfg *Config, initial initialState) error {
 	was, id, r := log.Meta(), raft.ID(cfg.ID), log.LoadRecovery()
 	history := storedHistory(log)
 	if err := cfg.validate(log.IsNew() && !cfg.Join); err != nil {
@@ -94,6 +94,7 @@ func setClusterIdentity(c *node.Config, log *wal.Log, cfg *Config) error {
 	if !cfg.Join {
 		c.Bootstrap = func() (node.Bootstrap, error) {
 			b, err := cfg.bootstrap(log)
+			b.State = initial.size
 			if cfg.Restore != "" {
 				history = storedHistory(log) // now it has the backup's ancestry
 			}

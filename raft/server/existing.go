@@ -26,7 +26,9 @@ func (k keepingStore) KeepDatabase() error {
 	var unreadable error
 	err := k.Create(func(w io.Writer) (string, error) {
 		file, sum := &watchedWriter{Writer: w}, sha256.New()
-		unreadable = backUpUnusedDatabase(io.MultiWriter(file, sum), k.server.machine)
+		unreadable = compress(io.MultiWriter(file, sum), lineage.Record{}, func(w io.Writer) error {
+			return backUpUnusedMachine(w, k.server.machine)
+		})
 		if file.err != nil {
 			unreadable = nil
 			return "", file.err
@@ -46,12 +48,13 @@ func (k keepingStore) KeepDatabase() error {
 	return err
 }
 
-// backUpUnusedDatabase writes a backup of a state that no log entry has made. Snapshot can fail only by a panic.
-func backUpUnusedDatabase(w io.Writer, machine node.StateMachine) (err error) {
+// backUpUnusedMachine writes the content of a backup, for a state that no log entry has made. Snapshot can fail only by
+// a panic.
+func backUpUnusedMachine(w io.Writer, machine node.StateMachine) (err error) {
 	defer func() {
 		if panicked := recover(); panicked != nil {
 			err = fmt.Errorf("panic: %v", panicked)
 		}
 	}()
-	return compress(w, lineage.Record{}, captureBackup(machine, node.ReadResult{Index: 1, Term: 1}))
+	return captureBackup(machine, node.ReadResult{Index: 1, Term: 1})(w)
 }

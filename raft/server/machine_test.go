@@ -247,8 +247,8 @@ func TestStreamedStateSurvivesRestartJoinAndRestore(t *testing.T) {
 	again.Server = nil
 }
 
-// pausingStore is a store that waits for a value on resume before it writes each snapshot. Once resume is closed, every
-// snapshot fails.
+// pausingStore is a store that waits for a value on resume before it writes each snapshot of its data. Once resume is
+// closed, every snapshot fails.
 type pausingStore struct {
 	store
 	captured, resume chan struct{}
@@ -256,6 +256,9 @@ type pausingStore struct {
 
 func (p *pausingStore) SnapshotStream() func(io.Writer) error {
 	write := p.store.SnapshotStream()
+	if len(p.values) == 0 {
+		return write
+	}
 	p.captured <- struct{}{}
 	return func(w io.Writer) error {
 		if _, ok := <-p.resume; !ok {

@@ -100,9 +100,11 @@ func startIn(cfg Config, env environment.Environment) (_ *Server, err error) {
 		return nil, err
 	}
 	s.close = append(s.close, log.Close)
-	beginsWithSnapshot := log.HasSnapshot() || cfg.Restore != ""
-	if !beginsWithSnapshot && isUsed(cfg.Machine) {
-		return nil, errUsedMachine
+	var initial initialState
+	if beginsWithSnapshot := log.HasSnapshot() || cfg.Restore != ""; !beginsWithSnapshot {
+		if initial, err = checkUnused(cfg.Dir, cfg.Machine); err != nil {
+			return nil, err
+		}
 	}
 	started := make(chan struct{})
 	defer close(started)
@@ -116,7 +118,7 @@ func startIn(cfg Config, env environment.Environment) (_ *Server, err error) {
 			}
 		},
 	}
-	if err := setClusterIdentity(&c, log, &cfg); err != nil {
+	if err := setClusterIdentity(&c, log, &cfg, initial); err != nil {
 		return nil, err
 	}
 	s.network, err = listen(env.Network, tlsnet.Config{
@@ -132,6 +134,12 @@ func startIn(cfg Config, env environment.Environment) (_ *Server, err error) {
 		return nil, err
 	}
 	noteUsed(cfg.Machine)
+	s.close = append(s.close, func() error {
+		if s.Status().LastApplied > 0 {
+			noteInitialState(cfg.Dir, cfg.Machine, initial)
+		}
+		return nil
+	})
 	s.network.Attach(s.Node)
 	if cfg.TLS == nil {
 		s.certificates.host, _, _ = net.SplitHostPort(cfg.addresses()[c.ID]) // validate has checked the address

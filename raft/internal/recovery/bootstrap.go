@@ -31,6 +31,8 @@ type Bootstrap struct {
 	First raft.Report
 	// Proposal is this server's proposal for the cluster's id, and Digest identifies the first save.
 	Proposal, Digest uint64
+	// State identifies the state in which the state machine begins. It is 0 if that is unknown.
+	State uint64
 	// Majority is set if a majority of the initial voters may create the cluster, and Restores if it has a backup.
 	Majority, Restores bool
 
@@ -45,7 +47,7 @@ type Decision struct {
 	// Proposals becomes History.Proposals of the new cluster.
 	Proposals []uint64
 	// Waiting lists the servers that this server waits for, and Mismatched those of them that have a different first
-	// save.
+	// save or initial state.
 	Waiting, Mismatched []raft.ID
 }
 
@@ -53,6 +55,11 @@ type Decision struct {
 func (b *Bootstrap) unused(r *Report) bool {
 	return r.Cluster != 0 && r.Log.Term == b.First.Term && r.Log.LastTerm == b.First.Last.Term &&
 		r.Log.LastIndex == b.First.Last.Index && slices.Equal(r.Log.Voters, b.First.Configuration.Voters)
+}
+
+// hasOtherState reports whether the state machine of a report's sender is known to begin in another state.
+func (b *Bootstrap) hasOtherState(r *Report) bool {
+	return b.State != 0 && r.State != 0 && r.State != b.State
 }
 
 // InUse reports whether the cluster of a report may have counted a vote of this server.
@@ -85,7 +92,7 @@ func (b *Bootstrap) Decide(now time.Duration, heard map[raft.ID]*Report) Decisio
 		case id == b.Self, r != nil && created != 0 && r.Cluster == created && b.unused(r):
 		case r == nil || r.Proposal == 0:
 			d.Waiting = append(d.Waiting, id)
-		case r.Digest != b.Digest:
+		case r.Digest != b.Digest, b.hasOtherState(r):
 			d.Waiting, d.Mismatched = append(d.Waiting, id), append(d.Mismatched, id)
 		default:
 			d.Proposals = append(d.Proposals, r.Proposal)
