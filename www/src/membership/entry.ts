@@ -8,19 +8,13 @@ import { freshStart } from "../ui/progress";
 import type { Membership } from "./state";
 import { metaElements } from "../platform/meta";
 
-/** The localStorage key of the current class code. */
+/** The localStorage key of the current class code. Each Membership is stored under `${classKey}.${code}`. */
 export const classKey = "tabraft.class";
-
-/** Returns the localStorage key that names the key of a class's Membership, once that has moved: see enrollment.ts. */
-export const pointerKey = (code: string): string => `${classKey}.${code}.key`;
-
-/** Returns the localStorage key of a class's Membership. */
-export const membershipKey = (code: string): string => remembered(pointerKey(code)) ?? `${classKey}.${code}`;
 
 /** Returns what this browser has stored about its class. */
 export function membership(): Partial<Membership> {
   const code = remembered(classKey);
-  return code ? rememberedAs(membershipKey(code), {}) : {};
+  return code ? rememberedAs(`${classKey}.${code}`, {}) : {};
 }
 
 /** Reports whether this browser belongs to a student in a class. */

@@ -4,7 +4,7 @@
 
 import { membership } from "./entry";
 import { papersOf } from "./record";
-import { forget, remember, remembered } from "../platform/web-storage";
+import { fenceOffLateWrites, forget, remember, remembered } from "../platform/web-storage";
 import { forgetQuizResult, noteQuizResult, progress } from "../ui/progress";
 import { classQuiz, classTime, hasEnded, liveQuiz, timeLeft } from "./quiz";
 import { countAnswers, readResult, type Result } from "./result";
@@ -198,6 +198,7 @@ function isOtherPaper(result: Result, { test, id }: Paper): boolean {
 }
 
 export function forgetPaper(): void {
+  fenceOffLateWrites(key);
   forget(key);
   forgetQuizResult();
 }

@@ -3,10 +3,14 @@
 // Values that could not be stored are kept here for the lifetime of the page.
 const fallback = new Map<string, string>();
 
+/** Returns the key that says where a value lies, once it has moved. */
+const pointerTo = (name: string): string => `${name}.key`;
+const keyOf = (name: string): string => localStorage.getItem(pointerTo(name)) ?? name;
+
 /** Returns a value from localStorage. */
 export function remembered(name: string): string | null {
   try {
-    return fallback.get(name) ?? localStorage.getItem(name);
+    return fallback.get(name) ?? localStorage.getItem(keyOf(name));
   } catch {
     return null;
   }
@@ -22,15 +26,13 @@ export function rememberedAs<T extends object>(name: string, otherwise: T): T {
   }
 }
 
-/** Stores a value in localStorage. Returns false if it only lasts as long as the page. */
-export function remember(name: string, value: string): boolean {
+/** Stores a value in localStorage. */
+export function remember(name: string, value: string): void {
   try {
-    setItem(name, value);
+    setItem(keyOf(name), value);
     fallback.delete(name);
-    return true;
   } catch {
     fallback.set(name, value);
-    return false;
   }
 }
 
@@ -51,9 +53,26 @@ function setItem(name: string, value: string): void {
 export function forget(name: string): void {
   fallback.delete(name);
   try {
-    localStorage.removeItem(name);
+    localStorage.removeItem(keyOf(name));
   } catch {
     // Storage is unavailable, so it has no such value.
+  }
+}
+
+/**
+ * Moves a value, or its absence, to a new key. A busy tab learns late of another tab's writes, and until then it writes
+ * what follows from its old copies. Those writes go to the old key, which nobody reads any more.
+ */
+export function fenceOffLateWrites(name: string): void {
+  try {
+    const oldKey = keyOf(name);
+    const newKey = `${name}.${crypto.getRandomValues(new Uint32Array(1))[0]}`;
+    const value = localStorage.getItem(oldKey);
+    if (value !== null) setItem(newKey, value);
+    setItem(pointerTo(name), newKey);
+    localStorage.removeItem(oldKey);
+  } catch {
+    // Storage is unavailable, or has no space for a copy. The value stays where it is.
   }
 }
 

@@ -1,7 +1,7 @@
 // The user's progress: lessons, gaps, tests, bugs found, and whether their own Raft has run in tabs. It is kept in
 // localStorage, shown in "My progress", and reported to the teacher in a class.
 
-import { forget, remember, remembered, rememberedAs } from "../platform/web-storage";
+import { fenceOffLateWrites, forget, remember, remembered, rememberedAs } from "../platform/web-storage";
 
 /** The lessons' permanent ids by title, in lesson order (raft/stage/lessons). An id is not a lesson's position. */
 export const lessonIds = {
@@ -165,11 +165,13 @@ export function noteQuizResult(result: string): void {
 }
 
 export function forgetQuizResult(): void {
+  fenceOffLateWrites(keys.quizResult);
   forget(keys.quizResult);
 }
 
 /** Forgets the guesses. Unlike progress, they never pass to the next student at a computer. */
 export function forgetGuesses(): void {
+  fenceOffLateWrites(keys.lessons);
   const lessons = Object.entries(lessonProgress()).map(([number, its]) => [number, { ...its, guess: undefined }]);
   replaceLessons(Object.fromEntries(lessons) as Record<number, LessonProgress>);
 }
@@ -201,6 +203,7 @@ export function startAfresh(codeOf: string): void {
  * code, is "". Only the lab can replace the code, which it does when it next runs.
  */
 export function dropProgress(lessons: Record<number, LessonProgress>, codeOf: string): void {
+  Object.values(keys).forEach(fenceOffLateWrites);
   remember(freshStartKey, JSON.stringify({ at: Date.now(), codeOf: freshStart().codeOf || codeOf }));
   replaceLessons(lessons);
   if (codeOf) for (const key of [keys.lab, keys.failure, keys.code]) forget(key);

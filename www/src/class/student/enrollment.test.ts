@@ -6,7 +6,7 @@ import { freshStart, noteCodeChecksum, noteQuizResult, noteLab, noteLesson, prog
 import { codeOf, keysOf, readKey } from "../net/crypto";
 import { arrivalIn, identify, joinClass, leaveClass, memberOf } from "./enrollment";
 import { unownedWork } from "./ownership";
-import { classKey, membershipKey } from "../../membership/entry";
+import { classKey } from "../../membership/entry";
 
 const teacher = keysOf().publicKey;
 const otherTeacher = keysOf().publicKey;
@@ -163,7 +163,7 @@ for (const name of ["Bob", "Ana"]) {
 
 test("in the memberships of an earlier version, the names say whose work the browser has", () => {
   workInOtherClass("Bob");
-  for (const key of [code, otherCode].map(membershipKey))
+  for (const key of [code, otherCode].map((one) => `${classKey}.${one}`))
     remember(key, JSON.stringify({ ...(JSON.parse(remembered(key)!) as object), user: undefined }));
   joinClass(teacher);
   assert.equal(arrivalIn(code)?.isLastUser, false);
@@ -238,12 +238,32 @@ for (const [change, steps] of Object.entries(changesOfUser)) {
   });
 }
 
+const lateWrites: Record<string, () => void> = {
+  "a lesson": () => noteLesson(2, { done: true }),
+  "the lab's progress": () => noteLab({ tests: 3 }),
+  "a quiz's result": () => noteQuizResult(progress().quizResult),
+};
+
+for (const [what, writeLate] of Object.entries(lateWrites)) {
+  test(`a tab of Ana that records ${what} after a fresh start gives the next student nothing`, () => {
+    joinClass(teacher);
+    const before = new Map(items);
+    identify(code, afresh);
+    const expected = progress();
+    staleItems = before;
+    writeLate();
+    staleItems = undefined;
+    assert.deepEqual(progress(), expected);
+  });
+}
+
 test("a membership stays stored if the storage has no space for a second copy", () => {
   localStorage.setItem = (key, value) => {
     if (!items.has(key)) throw new Error("QuotaExceededError");
     items.set(key, value);
   };
   joinClass(teacher);
-  const stored = JSON.parse(items.get(membershipKey(code))!) as { secret: string; previous: string };
+  const stored = JSON.parse(remembered(`${classKey}.${code}`)!) as { secret: string; previous: string };
   assert.deepEqual([stored.secret, stored.previous], [ana, "Ana"]);
+  assert.ok([...items.values()].includes(JSON.stringify(stored)));
 });

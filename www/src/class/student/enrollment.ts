@@ -8,11 +8,11 @@
 // its student. The work is that student's only while no further user has been counted. ownership.ts tells
 // it from the work that was done while the browser did not know who was there.
 
-import { forget, remember, remembered, rememberedAs } from "../../platform/web-storage";
+import { fenceOffLateWrites, remember, remembered, rememberedAs } from "../../platform/web-storage";
 import { toLink } from "../../ui/bytes";
 import { forgetGuesses, progress } from "../../ui/progress";
 import { codeOf, idOf, keysOf, readKey } from "../net/crypto";
-import { classKey, membershipKey, pointerKey } from "../../membership/entry";
+import { classKey } from "../../membership/entry";
 import { getValue, put } from "../model/facts";
 import { Member, newMembership, progressValues } from "../model/member";
 import { forgetPaper } from "../../membership/paper";
@@ -28,28 +28,23 @@ const userKey = `${classKey}.user`;
 
 type Stored = Partial<Membership>;
 
-const read = (code: string): Stored => rememberedAs(membershipKey(code), {});
+const keyOf = (code: string): string => `${classKey}.${code}`;
+const read = (code: string): Stored => rememberedAs(keyOf(code), {});
 const nameOf = ({ facts = {} }: Stored): string => getValue(facts, "name");
 const userNumber = (): number => Number(remembered(userKey)) || 0;
 
-/**
- * Stores a membership after somebody has arrived, has answered or has left. It moves to a new key, because a busy tab
- * learns late of another tab's writes. Until then it updates its old copy, which would bring the last student back.
- */
+/** Stores a membership after somebody has arrived, has answered or has left. No open tab may undo that. */
 function write(code: string, membership: Stored): void {
-  const text = JSON.stringify(membership);
-  const oldKey = membershipKey(code);
-  const newKey = `${classKey}.${code}.${toLink(crypto.getRandomValues(new Uint8Array(6)))}`;
-  const hasMoved = remember(newKey, text) && remember(pointerKey(code), newKey);
-  if (hasMoved) forget(oldKey);
-  else remember(oldKey, text); // the storage has no space for both
+  fenceOffLateWrites(keyOf(code));
+  remember(keyOf(code), JSON.stringify(membership));
 }
 
 /** Returns this browser's member of a class. It has no membership while the browser is in another class. */
 export function memberOf(code: string): Member {
+  const key = keyOf(code);
   const storage = {
-    read: () => (remembered(classKey) === code ? remembered(membershipKey(code)) : null),
-    write: (text: string) => remember(membershipKey(code), text),
+    read: () => (remembered(classKey) === code ? remembered(key) : null),
+    write: (text: string) => remember(key, text),
   };
   return new Member(storage, () => Date.now());
 }
