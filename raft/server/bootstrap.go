@@ -36,7 +36,7 @@ const (
 const unfinishedRestore = "a restore is unfinished: start all servers with Restore, or move this directory away"
 
 // setClusterIdentity sets the fields of a node.Config that say which cluster the server belongs to.
-func setClusterIdentity(c *node.Config, log *wal.Log, cfg *Config, initial initialState) error {
+func setClusterIdentity(c *node.Config, log *wal.Log, cfg *Config) error {
 	was, id, r := log.Meta(), raft.ID(cfg.ID), log.LoadRecovery()
 	history := storedHistory(log)
 	if err := cfg.validate(log.IsNew() && !cfg.Join); err != nil {
@@ -92,9 +92,13 @@ func setClusterIdentity(c *node.Config, log *wal.Log, cfg *Config, initial initi
 		return log.SetMeta(wal.Meta{ID: id, Cluster: cluster})
 	}
 	if !cfg.Join {
+		var state uint64
+		if log.IsNew() && cfg.Restore == "" {
+			state = initialState(cfg.Machine)
+		}
 		c.Bootstrap = func() (node.Bootstrap, error) {
 			b, err := cfg.bootstrap(log)
-			b.State = initial.size
+			b.State = state
 			if cfg.Restore != "" {
 				history = storedHistory(log) // now it has the backup's ancestry
 			}

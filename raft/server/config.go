@@ -31,8 +31,8 @@ type Config struct {
 	// Without it, all servers must share the Certificate.
 	Certificate, Key, Authority string
 	// Machine must be new for each Start, and begin in the same state on every server, because only commands are
-	// replicated. Servers whose machines differ do not bootstrap a cluster, and Start fails if it would apply the log
-	// again to a state that this process has used.
+	// replicated. Servers whose snapshots differ in size do not bootstrap a cluster. Afterwards a snapshot replaces the
+	// state at each Start. If the directory has none, Start refuses a machine that this process has used.
 	Machine node.StateMachine
 	// Restore is a file with a Backup. A new cluster begins with its state. All Servers need the same file. It is read
 	// only while Dir is empty.

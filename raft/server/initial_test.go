@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -66,37 +67,59 @@ func loaded(value int) map[string]int {
 	return counts
 }
 
-func TestNewMachineAroundAUsedStateIsRefused(t *testing.T) {
+// wantCounts checks a server's state by a linearizable read.
+func (m *member) wantCounts(want map[string]int) {
+	m.t.Helper()
+	got := &tally{map[string]int{}}
+	fixture.Eventually(m.t, "a read is answered", func() bool { return m.View(func() {}) == nil })
+	must.Succeed(m.t, m.View(func() {
+		var b bytes.Buffer
+		if streamer, ok := m.machine.(node.Streamer); ok {
+			_ = streamer.SnapshotStream()(&b)
+		} else {
+			b.Write(m.machine.Snapshot())
+		}
+		_ = got.Restore(b.Bytes())
+	}))
+	if !maps.Equal(got.counts, want) {
+		m.t.Errorf("server %d has %v, want %v", m.cfg.ID, got.counts, want)
+	}
+}
+
+func TestLaterStartIgnoresWhatItsMachineHas(t *testing.T) {
 	tier.Long(t)
+	want := loaded(1)
+	want["add"] = 1
 	for name, wrap := range wrappers {
-		t.Run(name, func(t *testing.T) {
-			m, state := newMembers(t, 1)[0], loaded(1)
-			m.cfg.Machine = wrap(state)
-			start(m)
-			m.write("add")
-			m.stop()
+		for content, stateAfter := range map[string]func(used map[string]int) map[string]int{
+			"the used state":   func(used map[string]int) map[string]int { return used },
+			"a saved copy":     maps.Clone[map[string]int],
+			"no data any more": func(map[string]int) map[string]int { return map[string]int{} },
+		} {
+			t.Run(name+" with "+content, func(t *testing.T) {
+				all := newMembers(t, 3)
+				var state map[string]int
+				for _, m := range all {
+					state = loaded(1)
+					m.cfg.Machine = wrap(state)
+				}
+				start(all...)
+				m := all[2]
+				leaderOf(t, all...)
+				_, err := m.Propose(t.Context(), []byte("add"))
+				must.Succeed(t, err)
+				m.stop()
 
-			m.cfg.Machine = wrap(state)
-			if err := m.tryStart(); !errors.Is(err, errOtherInitialState) {
-				t.Fatalf("a restart: %v", err)
-			}
-			if _, err := BackupDir(io.Discard, m.cfg.Dir, wrap(state)); !errors.Is(err, errOtherInitialState) {
-				t.Errorf("BackupDir: %v", err)
-			}
-			fresh := loaded(1)
-			m.cfg.Machine = wrap(fresh)
-			start(m)
-			fixture.Eventually(t, "a read is answered", func() bool { return m.View(func() {}) == nil })
-			if fresh["add"] != state["add"] {
-				t.Errorf("a new state counts %d commands, want %d", fresh["add"], state["add"])
-			}
+				m.cfg.Machine = wrap(stateAfter(state))
+				start(m)
+				m.wantCounts(want)
 
-			m.wipe()
-			m.cfg.Machine, m.cfg.Join = wrap(state), true
-			if err := m.tryStart(); !errors.Is(err, errOtherInitialState) {
-				t.Fatalf("with an emptied directory: %v", err)
-			}
-		})
+				m.wipe()
+				m.cfg.Machine, m.cfg.Join = wrap(stateAfter(state)), true
+				start(m)
+				m.wantCounts(want)
+			})
+		}
 	}
 }
 
@@ -134,12 +157,9 @@ var stamps atomic.Int64
 func TestSnapshotsThatAlwaysDifferAreNotCompared(t *testing.T) {
 	tier.Long(t)
 	all := newMembers(t, 2)
-	for range 2 {
-		for _, m := range all {
-			m.cfg.Machine = stampedTally{&tally{map[string]int{}}}
-		}
-		start(all...)
-		all[0].write("add")
-		stop(all...)
+	for _, m := range all {
+		m.cfg.Machine = stampedTally{&tally{map[string]int{}}}
 	}
+	start(all...)
+	all[0].write("add")
 }

@@ -218,9 +218,12 @@ func TestStreamedStateSurvivesRestartJoinAndRestore(t *testing.T) {
 		m.wantOnce(count)
 		_, err := m.Snapshot(t.Context())
 		must.Succeed(t, err)
-		if files, _ := filepath.Glob(filepath.Join(m.cfg.Dir, "snapshot-*")); len(files) != 1 ||
-			len(m.metric("tabraft_snapshot_bytes")) != len("3000000") {
-			t.Errorf("the files %v have %s bytes", files, m.metric("tabraft_snapshot_bytes"))
+		fixture.Eventually(t, "only the latest snapshot's file is left", func() bool {
+			files, _ := filepath.Glob(filepath.Join(m.cfg.Dir, "snapshot-*"))
+			return len(files) == 1
+		})
+		if size := m.metric("tabraft_snapshot_bytes"); len(size) != len("3000000") {
+			t.Errorf("the snapshot has %s bytes", size)
 		}
 	}
 	stop(initialMembers...)

@@ -43,7 +43,7 @@ func noteUsed(m node.StateMachine) {
 // memoryOf returns the addresses through which Apply can change a state machine. It returns none for a database, whose
 // checkpoint says which commands it has.
 func memoryOf(m node.StateMachine) []*byte {
-	if _, onDisk := m.(node.DiskMachine); onDisk {
+	if !isInMemory(m) {
 		return nil
 	}
 	return references(reflect.ValueOf(m))

@@ -51,10 +51,17 @@ func TestUsedMachineIsRecognizedInEachForm(t *testing.T) {
 
 func TestLogIsNeverAppliedToAUsedMachine(t *testing.T) {
 	tier.Long(t)
-	m := startMembers(t, 1)[0]
-	used := m.machine
-	m.stop()
+	m := newMembers(t, 1)[0]
+	used := &textMachine{}
 	m.cfg.Machine = used
+	env := realEnvironment()
+	env.Tune = func(c *node.Config) { c.SnapshotsAtOnce = false } // as in a directory of an earlier release
+	var err error
+	m.Server, err = startIn(m.cfg, env)
+	must.Succeed(t, err)
+	m.write("green")
+	m.Node.Stop()
+	m.stop()
 	if err := m.tryStart(); !errors.Is(err, errUsedMachine) {
 		t.Fatalf("a restart: %v", err)
 	}
@@ -71,7 +78,7 @@ func TestLogIsNeverAppliedToAUsedMachine(t *testing.T) {
 	start(m)
 	m.want("green")
 	backup := m.backup()
-	_, err := m.Snapshot(t.Context())
+	_, err = m.Snapshot(t.Context())
 	must.Succeed(t, err)
 	m.stop()
 	m.cfg.Machine = used

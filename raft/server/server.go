@@ -100,17 +100,15 @@ func startIn(cfg Config, env environment.Environment) (_ *Server, err error) {
 		return nil, err
 	}
 	s.close = append(s.close, log.Close)
-	var initial initialState
-	if beginsWithSnapshot := log.HasSnapshot() || cfg.Restore != ""; !beginsWithSnapshot {
-		if initial, err = checkUnused(cfg.Dir, cfg.Machine); err != nil {
-			return nil, err
-		}
+	beginsWithSnapshot := log.HasSnapshot() || cfg.Restore != ""
+	if !beginsWithSnapshot && isUsed(cfg.Machine) {
+		return nil, errUsedMachine
 	}
 	started := make(chan struct{})
 	defer close(started)
 	c := node.Config{
 		Storage: log, Machine: cfg.Machine, Raft: cfg.core(), Clock: env.Clock,
-		Rand: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())),
+		Rand: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), SnapshotsAtOnce: isInMemory(cfg.Machine),
 		Observer: func(e node.Event) {
 			if e.Message == nil {
 				<-started // logEvent needs s.Node
@@ -118,7 +116,7 @@ func startIn(cfg Config, env environment.Environment) (_ *Server, err error) {
 			}
 		},
 	}
-	if err := setClusterIdentity(&c, log, &cfg, initial); err != nil {
+	if err := setClusterIdentity(&c, log, &cfg); err != nil {
 		return nil, err
 	}
 	s.network, err = listen(env.Network, tlsnet.Config{
@@ -134,12 +132,6 @@ func startIn(cfg Config, env environment.Environment) (_ *Server, err error) {
 		return nil, err
 	}
 	noteUsed(cfg.Machine)
-	s.close = append(s.close, func() error {
-		if s.Status().LastApplied > 0 {
-			noteInitialState(cfg.Dir, cfg.Machine, initial)
-		}
-		return nil
-	})
 	s.network.Attach(s.Node)
 	if cfg.TLS == nil {
 		s.certificates.host, _, _ = net.SplitHostPort(cfg.addresses()[c.ID]) // validate has checked the address
@@ -225,12 +217,14 @@ func (s *Server) catchPanic(f func()) (panicked any) {
 // Close stops the server. If it is the leader, it first hands leadership to another server. Close may be called
 // several times, also concurrently, and each call returns when the server has stopped.
 func (s *Server) Close() error {
+	s.awaitFirstSnapshot()
 	s.HandOver()
 	return s.closeAll()
 }
 
 // Stop is like Close, but does not hand leadership over, and logs an error instead of returning it.
 func (s *Server) Stop() {
+	s.awaitFirstSnapshot()
 	s.Node.Stop()
 	if err := s.closeAll(); err != nil {
 		s.log.Warn("closing the server has failed", "error", err)
