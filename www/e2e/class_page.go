@@ -90,3 +90,12 @@ func (tb *tab) answerDialogs(answer bool) {
 	tb.t.Helper()
 	tb.eval(fmt.Sprintf(`void (window.confirm = (text) => (window.asked = text, %t))`, answer), nil)
 }
+
+// openClassFile opens a saved class on the teacher's page.
+func (tb *tab) openClassFile(content []byte) {
+	tb.t.Helper()
+	tb.chooseFile(tempFile(tb.t, "class.json", content), func() {
+		tb.button("Class").click()
+		tb.button("Open a file").click()
+	})
+}

@@ -83,7 +83,10 @@ func TestExamples(t *testing.T) {
 
 	manual := b.open(s.url + "docs/build/javascript/")
 	manual.button("Run in two frames").nth(0).click()
-	waitFor(t, "the second frame to show what the first one adds", gatherTimeout, func() error { return manual.tryEval(addInFrame, nil) })
+	frames := manual.find("iframe")
+	frames.nth(0).find("form button:enabled").wantVisible()
+	frames.nth(0).find("form input").fill("milk\r")
+	frames.nth(1).find("li").wantText("milk")
 }
 
 // Two pages add items in turn. The second one's link also names a program, which must not be used.
@@ -169,18 +172,6 @@ const quickStroke = `(async () => {
 	await undefined;
 	for (let n = 1; n <= 20; n++) board.onpointermove(at(n));
 	board.onpointerup();
-})()`
-
-// addInFrame adds an item to the to-do list in the first frame of a page. It throws until the second
-// frame shows the item.
-const addInFrame = `(() => {
-	const [first, second] = [...document.querySelectorAll("iframe")].map((frame) => frame.contentDocument);
-	const [text, add] = first.querySelectorAll("input, form button");
-	if (!first.querySelector("li")) {
-		text.value = "milk";
-		add.click();
-	}
-	if (!second.querySelector("li")?.textContent.includes("milk")) throw new Error(second.body.innerText);
 })()`
 
 // isGameHost returns an error unless a page says that it is the host of the game.

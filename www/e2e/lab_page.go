@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"strings"
@@ -118,11 +117,8 @@ func (tb *tab) waitFiles(names string) {
 
 // dropFile drops a file onto the page.
 func (tb *tab) dropFile(name string, content []byte) {
-	tb.eval(fmt.Sprintf(`(() => {
-		const data = new DataTransfer();
-		data.items.add(new File([Uint8Array.from(atob(%q), (c) => c.charCodeAt(0))], %q));
-		document.dispatchEvent(new DragEvent("drop", { dataTransfer: data }));
-	})()`, base64.StdEncoding.EncodeToString(content), name), nil)
+	tb.t.Helper()
+	tb.dropPath(tempFile(tb.t, name, content))
 }
 
 // dropPath drops a file or a folder of this computer on the page.

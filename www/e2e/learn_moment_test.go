@@ -54,7 +54,7 @@ func TestLessonDescribesTheMomentShown(t *testing.T) {
 		friend.eval(fmt.Sprintf(`void (location.hash = %q)`, link), nil)
 		friend.find(".which").wantText("Lesson " + c.lesson)
 		waitTrue(t, friend, "the link to stay paused", spreadTimeout, fmt.Sprintf(`stage.now().at === %v`, at))
-		friend.eval(`document.querySelector(".choices button").click()`, nil) // it may be disabled already
+		friend.find(".choices button:enabled").clickAny(0) // the friend may have answered already
 		friend.wantSaying(t, "a link", said)
 	}
 

@@ -192,22 +192,37 @@ func (l locator) click() {
 // event, and the gesture is repeated.
 func (l locator) clickWith(gesture func(point)) {
 	l.page.t.Helper()
-	waitFor(l.page.t, fmt.Sprintf("a click on %v", l), l.limit, func() error {
-		found, err := l.look("click")
-		if found.IsHidden {
-			l.page.tab.front()
+	waitFor(l.page.t, fmt.Sprintf("a click on %v", l), l.limit, func() error { return l.tryClick(gesture) })
+}
+
+// tryClick makes one attempt of clickWith, for the condition of a waitFor.
+func (l locator) tryClick(gesture func(point)) error {
+	found, err := l.look("click")
+	if found.IsHidden {
+		l.page.tab.front()
+	}
+	if err != nil {
+		return err
+	}
+	gesture(found.At)
+	hasMissed := false
+	// This fails if the click has made the tab leave the page, which only a hit can do.
+	_ = l.page.tryEval("(window.clickGuard?.abort(), window.clickGuard?.hasMissed === true)", &hasMissed)
+	if hasMissed {
+		return errors.New("the click has missed")
+	}
+	return nil
+}
+
+// clickAny clicks the match that a random number picks, or does nothing if there is none.
+func (l locator) clickAny(random int) {
+	l.page.t.Helper()
+	waitFor(l.page.t, fmt.Sprintf("a click on any %v", l), l.limit, func() error {
+		count := l.count()
+		if count == 0 {
+			return nil
 		}
-		if err != nil {
-			return err
-		}
-		gesture(found.At)
-		hasMissed := false
-		// This fails if the click has made the tab leave the page, which only a hit can do.
-		_ = l.page.tryEval("(window.clickGuard?.abort(), window.clickGuard?.hasMissed === true)", &hasMissed)
-		if hasMissed {
-			return errors.New("the click has missed")
-		}
-		return nil
+		return l.nth(random % count).tryClick(l.page.tab.clickAt)
 	})
 }
 

@@ -1,9 +1,9 @@
 // Finds an element for locator.go, as a person would: by what is visible.
 //
-// Each of the steps narrows the search: `css` selects within the elements so far, or within their shadow roots; `name`
-// keeps those whose text or label begins with it; `words` keeps those whose text contains it; and `index` keeps one,
-// counted from the end if it is negative. The result has a `problem` unless exactly one element is left and the purpose
-// is met.
+// Each of the steps narrows the search: `css` selects within the elements so far, or within their shadow roots or
+// frames; `name` keeps those whose text or label begins with it; `words` keeps those whose text contains it; and
+// `index` keeps one, counted from the end if it is negative. The result has a `problem` unless exactly one element is
+// left and the purpose is met.
 /* exported locate */
 async function locate(steps, purpose) {
   const isVisible = (element) =>
@@ -16,7 +16,7 @@ async function locate(steps, purpose) {
       .map((name) => name.trim());
   const describe = (element) => element?.outerHTML.slice(0, 200) ?? "nothing";
 
-  const select = (parent, css) => [...(parent.shadowRoot ?? parent).querySelectorAll(css)];
+  const select = (parent, css) => [...(parent.shadowRoot ?? parent.contentDocument ?? parent).querySelectorAll(css)];
   const textOf = (element) => element.selectedOptions?.[0]?.text ?? element.innerText ?? element.textContent;
 
   /** Is like Node.contains, but also looks into shadow roots. */
@@ -24,8 +24,20 @@ async function locate(steps, purpose) {
     return Boolean(inner) && (outer.contains(inner) || encloses(outer, inner.getRootNode().host));
   }
 
-  function elementAt(x, y) {
+  /** Returns where a document's viewport begins in that of the page. */
+  function originOf({ defaultView: { frameElement: frame } }) {
+    if (!frame) return { x: 0, y: 0 };
+    const box = frame.getBoundingClientRect();
+    return { x: box.x + frame.clientLeft, y: box.y + frame.clientTop };
+  }
+
+  /** Returns the element that a click would reach. It looks into a frame only if that has the document `wanted`. */
+  function elementAt(x, y, wanted) {
     const element = document.elementFromPoint(x, y);
+    if (element?.contentDocument === wanted) {
+      const origin = originOf(wanted);
+      return wanted.elementFromPoint(x - origin.x, y - origin.y);
+    }
     return element?.shadowRoot?.elementFromPoint(x, y) ?? element;
   }
 
@@ -45,6 +57,7 @@ async function locate(steps, purpose) {
 
   /** Returns a point at which a click reaches the element, also if something covers its middle. */
   function freePoint(element) {
+    const origin = originOf(element.ownerDocument);
     for (const [right, down] of [
       [0.5, 0.5],
       [0.25, 0.25],
@@ -53,8 +66,9 @@ async function locate(steps, purpose) {
       [0.75, 0.25],
     ]) {
       for (const box of element.getClientRects()) {
-        const at = { x: Math.round(box.x + box.width * right), y: Math.round(box.y + box.height * down) };
-        if (isPartOf(element, elementAt(at.x, at.y))) return at;
+        const x = Math.round(origin.x + box.x + box.width * right);
+        const y = Math.round(origin.y + box.y + box.height * down);
+        if (isPartOf(element, elementAt(x, y, element.ownerDocument))) return { x, y };
       }
     }
     return null;
@@ -65,7 +79,7 @@ async function locate(steps, purpose) {
   }
 
   /** Keeps the page from getting any event of a click whose button goes down on something else. */
-  function guardAgainstMiss() {
+  function guardAgainstMiss(view) {
     const guard = (window.clickGuard = Object.assign(new AbortController(), { hasMissed: false }));
     const check = (event) => {
       const [target] = event.composedPath();
@@ -75,7 +89,7 @@ async function locate(steps, purpose) {
       event.stopImmediatePropagation();
     };
     for (const type of ["pointerdown", "mousedown", "pointerup", "mouseup", "click", "auxclick"])
-      addEventListener(type, check, { capture: true, signal: guard.signal });
+      view.addEventListener(type, check, { capture: true, signal: guard.signal });
   }
 
   async function aimAt(element) {
@@ -91,10 +105,10 @@ async function locate(steps, purpose) {
     const at = freePoint(current);
     if (!at) {
       const box = current.getBoundingClientRect();
-      const cover = elementAt(box.x + box.width / 2, box.y + box.height / 2);
+      const cover = elementAt(box.x + box.width / 2, box.y + box.height / 2, document);
       return { problem: `it is covered by ${describe(cover)}` };
     }
-    guardAgainstMiss();
+    guardAgainstMiss(current.ownerDocument.defaultView);
     return { at };
   }
 

@@ -204,11 +204,7 @@ func TestReleasedClassFile(t *testing.T) {
 
 func checkReleasedClassFile(t *testing.T, r release) {
 	teacher, _ := startBrowser(t, browserOptions{}).openClass(startServer(t).url)
-	teacher.leaveBy(fmt.Sprintf(`((input, chosen) => {
-		chosen.items.add(new File([%q], "class.json"));
-		input.files = chosen.files;
-		input.dispatchEvent(new Event("change"));
-	})(document.querySelector("input[type=file]"), new DataTransfer())`, r.read(t, "class-file.json")))
+	teacher.openClassFile([]byte(r.read(t, "class-file.json")))
 	waitBoard(t, teacher, "the saved student", loadTimeout, func(people []boardRow) bool {
 		return len(people) == 1 && people[0].Name == "Zoë"
 	})

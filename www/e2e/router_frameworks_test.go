@@ -20,8 +20,9 @@ func TestRouterGuideInSvelteKit(t *testing.T) {
 	useGuideApp(t, app.serve(buildWithSvelteKit(app.project)), framework{
 		isHydrated: `document.querySelector("#svelte-announcer") !== null`,
 		followLink: func(tb *tab, to string) {
-			const click = `document.body.appendChild(Object.assign(document.createElement("a"), { href: %q })).click()`
-			tb.eval(fmt.Sprintf(click, to), nil)
+			const add = `document.body.append(Object.assign(document.createElement("a"), { href: %q, text: "Go" }))`
+			tb.eval(fmt.Sprintf(add, to), nil)
+			tb.find("body > a").nth(-1).click()
 		},
 	})
 }
@@ -68,12 +69,7 @@ func switchLists(t *testing.T, page string, f framework) {
 	other.add(guest)
 
 	// An item that is added just before a link is followed still arrives, and in its own list.
-	guest.eval(`{
-		const input = document.querySelector("input[name=item]")
-		input.value = "Hasty"
-		input.dispatchEvent(new Event("input"))
-		input.form.querySelector("button").click()
-	}`, nil)
+	guest.find("input[name=item]").fill("Hasty\r")
 	f.followLink(guest.tab, strings.TrimPrefix(path, strings.TrimSuffix(page, "/")))
 	m.waitInList(guest)
 	m.add(guest)

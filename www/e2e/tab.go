@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 	"testing"
@@ -419,4 +420,33 @@ func (tb *tab) clickToOpen(target locator) *tab {
 	b := tb.browser
 	b.t.Helper()
 	return b.adopt(newTab(b.t, b.pages, func() { target.click() }))
+}
+
+// chooseFile answers the file picker that open shows.
+func (tb *tab) chooseFile(path string, open func()) {
+	tb.t.Helper()
+	opened := make(chan cdp.BackendNodeID, 1)
+	listening, stop := context.WithCancel(tb.ctx)
+	defer stop()
+	must.Succeed(tb.t, chromedp.Listen(listening, func(event any) {
+		if picker, ok := event.(*page.EventFileChooserOpened); ok {
+			opened <- picker.BackendNodeID
+		}
+	}))
+	mustCall(tb, page.SetInterceptFileChooserDialog, page.SetInterceptFileChooserDialogParams{Enabled: true})
+	open()
+	select {
+	case field := <-opened:
+		mustCall(tb, dom.SetFileInputFiles, dom.SetFileInputFilesParams{Files: []string{path}, BackendNodeID: field})
+	case <-time.After(loadTimeout):
+		tb.t.Fatalf("%v shows no file picker", tb)
+	}
+}
+
+// tempFile returns the path of a new file.
+func tempFile(t testing.TB, name string, content []byte) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), name)
+	must.Succeed(t, os.WriteFile(path, content, 0o600))
+	return path
 }

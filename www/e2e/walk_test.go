@@ -5,21 +5,57 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/chromedp/chromedp/kb"
+
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
 
-// A walk uses a page's controls and scripting calls in a random order. Its fields are JavaScript that can use
+// A walk uses a page's controls and scripting calls in a random order. Its strings are JavaScript that can use
 // walkHelpers.
 type walk struct {
 	// ready is true once the page has loaded.
-	ready string
-	// actions are statements.
-	actions []string
+	ready   string
+	actions []walkAction
 	// check runs after each action. It returns true, or else what is inconsistent.
 	check string
 	// shown is what a reload must not change.
 	shown string
+}
+
+// A walkAction gets a random number.
+type walkAction func(tb *tab, n int)
+
+// scripted returns an action that runs some statements.
+func scripted(statements string) walkAction {
+	return func(tb *tab, n int) {
+		tb.t.Logf("n = %d: %.80q", n, statements)
+		tb.eval(walkScript(n, statements+"; await pause()"), nil)
+	}
+}
+
+// pressing returns an action that clicks one of the buttons that match a selector, and begin with a label.
+func pressing(selector, label string) walkAction {
+	return func(tb *tab, n int) {
+		tb.t.Logf("n = %d: press %s %q", n, selector, label)
+		buttons := tb.find(selector + `:not(:disabled, [aria-disabled="true"])`)
+		if label != "" {
+			buttons = buttons.named(label)
+		}
+		buttons.clickAny(n)
+	}
+}
+
+func inOrder(actions ...walkAction) walkAction {
+	return func(tb *tab, n int) {
+		for _, action := range actions {
+			action(tb, n)
+		}
+	}
+}
+
+func walkScript(n int, body string) string {
+	return fmt.Sprintf("(async (n) => {%s\n%s})(%d)", walkHelpers, body, n)
 }
 
 // walkHelpers needs the random number n.
@@ -27,7 +63,6 @@ const walkHelpers = `
 	const all = (selector) => [...document.querySelectorAll(selector)].filter((e) => e.checkVisibility());
 	const text = (selector) => all(selector).map((e) => e.textContent).join(" | ");
 	const pick = (list) => list[n % list.length];
-	const press = (selector, label = "") => pick(all(selector).filter((e) => e.textContent.startsWith(label)))?.click();
 	const pause = () => new Promise((resume) => setTimeout(resume, 10));
 	const follow = (hash) => location.hash === hash || new Promise((done) => {
 		addEventListener("hashchange", done, { once: true });
@@ -37,18 +72,16 @@ const walkHelpers = `
 // run takes every action once in each round, and reloads the page after it.
 func (w walk) run(t *testing.T, tb *tab, rounds int) {
 	random := rand.New(rand.NewPCG(tier.Seed(t), 0))
-	script := func(n int, body string) string {
-		return fmt.Sprintf("(async (n) => {%s\n%s})(%d)", walkHelpers, body, n)
-	}
 	waitTrue(t, tb, "the page", stageTimeout, w.ready)
 	for range rounds {
 		for _, i := range random.Perm(len(w.actions)) {
-			n := random.IntN(1e6)
-			t.Logf("n = %d: %.80q", n, w.actions[i])
-			tb.eval(script(n, w.actions[i]+"; await pause()"), nil)
-			waitTrue(t, tb, "a consistent page", spreadTimeout, script(0, w.check))
+			w.actions[i](tb, random.IntN(1e6))
+			if tb.find("dialog[open]").count() > 0 {
+				tb.press(kb.Escape)
+			}
+			waitTrue(t, tb, "a consistent page", spreadTimeout, walkScript(0, w.check))
 		}
-		shown, before := script(0, "return JSON.stringify("+w.shown+")"), ""
+		shown, before := walkScript(0, "return JSON.stringify("+w.shown+")"), ""
 		tb.eval(shown, &before)
 		tb.reload()
 		waitTrue(t, tb, "the page", stageTimeout, w.ready)
@@ -70,31 +103,33 @@ func (w walk) run(t *testing.T, tb *tab, rounds int) {
 // labWalk keeps the lines that it has written in sessionStorage, to check that none is lost.
 var labWalk = walk{
 	ready: `window.lab !== undefined`,
-	actions: []string{
-		`press(".chapters button")`,
-		`press(".chapters button", "Raft")`,
-		`press(".chapters button", "Database")`,
-		`press(".gaps button")`,
-		`press(".files button")`,
-		`pick(document.querySelectorAll(".files button")).click()`, // as a search or F12 does, into any folder
-		`press(".start button", "Show the tests"); press(".parts .segments button")`,
-		`press(".test-names button")`,
-		`press(".statements button")`,
-		`await follow(pick(["#gap=2", "#gap=8", "#gap=12", "#part=E", "#part=F"]))`,
-		`const file = pick(lab.files()), line = "// written " + n + "\n";
-		lab.write(file.name, file.text + line);
-		sessionStorage.written = (sessionStorage.written ?? "") + line`,
-		`const tab = text(".chapters [aria-current]").split(" ")[0], count = lab.files().length;
-		press(".file-menu > button");
-		press("[role=menuitem]", "Delete");
-		while (count > 1 && lab.files().length === count) await pause(); // a version is stored first
-		if (!text(".chapters [aria-current]").startsWith(tab)) throw new Error("deleting has left " + tab);
-		const undoButtons = all(".notice-line button").filter((button) => button.textContent.includes("Undo"));
-		if (undoButtons.length > 1) throw new Error("two notices offer Undo");
-		press(".notice-line button", "Undo")`,
+	actions: []walkAction{
+		pressing(".chapters button", ""),
+		pressing(".chapters button", "Raft"),
+		pressing(".chapters button", "Database"),
+		pressing(".gaps button", ""),
+		pressing(".files button", ""),
+		// This also reaches the hidden tabs of other folders, as a search or F12 does.
+		scripted(`pick(document.querySelectorAll(".files button")).click()`),
+		inOrder(pressing(".start button", "Show the tests"), pressing(".parts .segments button", "")),
+		pressing(".test-names button", ""),
+		pressing(".statements button", ""),
+		scripted(`await follow(pick(["#gap=2", "#gap=8", "#gap=12", "#part=E", "#part=F"]))`),
+		scripted(`const file = pick(lab.files()), line = "// written " + n + "\n";
+			lab.write(file.name, file.text + line);
+			sessionStorage.written = (sessionStorage.written ?? "") + line`),
+		inOrder(
+			scripted(`window.before = { tab: text(".chapters [aria-current]").split(" ")[0], files: lab.files().length }`),
+			pressing(".file-menu > button", ""),
+			pressing("[role=menuitem]", "Delete"),
+			scripted(`while (before.files > 1 && lab.files().length === before.files) await pause(); // a version is stored
+				if (!text(".chapters [aria-current]").startsWith(before.tab)) throw new Error("it has left " + before.tab);
+				const undoButtons = all(".notice-line button").filter((button) => button.textContent.includes("Undo"));
+				if (undoButtons.length > 1) throw new Error("two notices offer Undo")`),
+			pressing(".notice-line button", "Undo"),
+		),
 	},
 	check: `
-		document.querySelector("dialog[open]")?.close();
 		const file = text(".files [aria-selected=true]");
 		const [tab, part, task, test] = {
 			kvraft: [/^Database/, /E$|gap 1[0-5]$/, /^Gap 1[0-5]:/, /4[A-C]$|^$/],
@@ -151,26 +186,26 @@ func TestWalkThroughTheLessons(t *testing.T) {
 	t.Parallel()
 	walk{
 		ready: `document.querySelector(".which") !== null`,
-		actions: []string{
-			`await stage.lesson(pick(stage.numbers))`,
-			`await stage.open(pick(["#s=", "#play", "story=figure8", "#13", "lesson=999", "s=damaged"]))
-				.catch(() => {})`,
-			`await stage.open(await stage.link())`,
-			`await follow(pick(document.querySelectorAll(".lessons a")).hash)`,
-			`location.hash = "#1"; await follow("#" + pick([2, 3, 4]))`,
-			`await stage.lesson(1);
+		actions: []walkAction{
+			scripted(`await stage.lesson(pick(stage.numbers))`),
+			scripted(`await stage.open(pick(["#s=", "#play", "story=figure8", "#13", "lesson=999", "s=damaged"]))
+				.catch(() => {})`),
+			scripted(`await stage.open(await stage.link())`),
+			scripted(`await follow(pick(document.querySelectorAll(".lessons a")).hash)`),
+			scripted(`location.hash = "#1"; await follow("#" + pick([2, 3, 4]))`),
+			scripted(`await stage.lesson(1);
 			await stage.run("play 300ms\ncrash leader");
 			const saved = () => JSON.parse(localStorage["tabraft.learn"] ?? "{}")[1];
 			while (!saved()?.story && !saved()?.done) await pause();
 			await stage.lesson(pick([1, 2]));
 			await pause();
-			if (!saved().story && !saved().done) throw new Error("the session of lesson 1 is lost")`,
-			`await stage.run(pick(["play 200ms", "crash leader", "propose leader x=1", "new 1 2 3"])).catch(() => {})`,
-			`await stage.step(pick([-5, 3])).catch(() => {})`,
-			`press(".tasks .primary")`,
-			`press(".tasks .actions button")`,
-			`press(".choices button")`,
-			`press(".tools .details")`,
+			if (!saved().story && !saved().done) throw new Error("the session of lesson 1 is lost")`),
+			scripted(`await stage.run(pick(["play 200ms", "crash leader", "propose leader x=1", "new 1 2 3"])).catch(() => {})`),
+			scripted(`await stage.step(pick([-5, 3])).catch(() => {})`),
+			pressing(".tasks .primary", ""),
+			pressing(".tasks .actions button", ""),
+			pressing(".choices button", ""),
+			pressing(".tools .details", ""),
 		},
 		check: `
 			await stage.step(0); // waits for the calls before it
