@@ -198,8 +198,8 @@ function isOtherPaper(result: Result, { test, id }: Paper): boolean {
 }
 
 export function forgetPaper(): void {
-  fenceOffLateWrites(key);
   forget(key);
+  fenceOffLateWrites(key);
   forgetQuizResult();
 }
 

@@ -61,7 +61,8 @@ export function forget(name: string): void {
 
 /**
  * Moves a value, or its absence, to a new key. A busy tab learns late of another tab's writes, and until then it writes
- * what follows from its old copies. Those writes go to the old key, which nobody reads any more.
+ * what follows from its old copies. Those writes go to the old key, which nobody reads any more. Call it
+ * after the change that they must not undo, because a tab may learn of the move before a later change.
  */
 export function fenceOffLateWrites(name: string): void {
   try {

@@ -165,15 +165,15 @@ export function noteQuizResult(result: string): void {
 }
 
 export function forgetQuizResult(): void {
-  fenceOffLateWrites(keys.quizResult);
   forget(keys.quizResult);
+  fenceOffLateWrites(keys.quizResult);
 }
 
 /** Forgets the guesses. Unlike progress, they never pass to the next student at a computer. */
 export function forgetGuesses(): void {
-  fenceOffLateWrites(keys.lessons);
   const lessons = Object.entries(lessonProgress()).map(([number, its]) => [number, { ...its, guess: undefined }]);
   replaceLessons(Object.fromEntries(lessons) as Record<number, LessonProgress>);
+  fenceOffLateWrites(keys.lessons);
 }
 
 export function replaceLessons(lessons: Record<number, LessonProgress>): void {
@@ -194,8 +194,8 @@ export function freshStart(): FreshStart {
 
 /** Forgets the progress of a previous student. `codeOf` is as for dropProgress. */
 export function startAfresh(codeOf: string): void {
-  dropProgress({}, codeOf);
   for (const key of [keys.bugs, keys.place, keys.quizResult]) forget(key);
+  dropProgress({}, codeOf);
 }
 
 /**
@@ -203,10 +203,10 @@ export function startAfresh(codeOf: string): void {
  * code, is "". Only the lab can replace the code, which it does when it next runs.
  */
 export function dropProgress(lessons: Record<number, LessonProgress>, codeOf: string): void {
-  Object.values(keys).forEach(fenceOffLateWrites);
   remember(freshStartKey, JSON.stringify({ at: Date.now(), codeOf: freshStart().codeOf || codeOf }));
   replaceLessons(lessons);
   if (codeOf) for (const key of [keys.lab, keys.failure, keys.code]) forget(key);
+  Object.values(keys).forEach(fenceOffLateWrites);
 }
 
 export function noteCodeSetAside(): void {

@@ -23,11 +23,16 @@ let ana = "";
 let items = new Map<string, string>();
 /** What a tab reads in place of the items, if the browser has not yet told it of another tab's writes. */
 let staleItems: Map<string, string> | undefined;
+/** The items before each write. Another tab may see any of these. */
+let pastItems: Map<string, string>[] = [];
 beforeEach(() => {
   items = new Map();
   const localStorage = {
     getItem: (key: string) => (staleItems ?? items).get(key) ?? null,
-    setItem: (key: string, value: string) => items.set(key, value),
+    setItem: (key: string, value: string) => {
+      pastItems.push(new Map(items));
+      items.set(key, value);
+    },
     removeItem: (key: string) => items.delete(key),
   };
   Object.assign(globalThis, { localStorage, window: new EventTarget() });
@@ -210,6 +215,19 @@ test("a guess without an owner counts for nobody", () => {
   assert.deepEqual(progress().guesses, { 1: 2 });
 });
 
+/** Makes a change, and then lets another tab write after it has seen only a part of that. The result must stay. */
+function wantNoEffect(change: () => void, writeLate: () => void, observe: () => unknown): void {
+  pastItems = [];
+  change();
+  const expected = observe();
+  for (const seen of [...pastItems]) {
+    staleItems = seen;
+    writeLate();
+    staleItems = undefined;
+    assert.deepEqual(observe(), expected);
+  }
+}
+
 const changesOfUser: Record<string, (() => void)[]> = {
   "a link is opened": [() => joinClass(teacher)],
   "another student's own link is opened": [() => joinClass(teacher, keysOf().secretKey)],
@@ -225,35 +243,28 @@ const changesOfUser: Record<string, (() => void)[]> = {
 for (const [change, steps] of Object.entries(changesOfUser)) {
   test(`a tab of Ana that learns late that ${change} does not undo that`, () => {
     const tab = memberOf(code);
-    const before = new Map(items);
-    const observe = () => [arrivalIn(code), memberOf(code).membership];
-    for (const step of steps) step();
-    const expected = observe();
-    staleItems = before;
-    tab.receive({ said: {}, at: Date.now(), got: "" });
-    tab.recordProgress({ "lesson 2": "done" });
-    staleItems = undefined;
-    assert.deepEqual(observe(), expected);
+    wantNoEffect(
+      () => steps.forEach((step) => step()),
+      () => {
+        tab.receive({ said: {}, at: Date.now(), got: "" });
+        tab.recordProgress({ "lesson 2": "done" });
+      },
+      () => [arrivalIn(code), memberOf(code).membership],
+    );
     assert.equal(tab.membership, undefined);
   });
 }
 
 const lateWrites: Record<string, () => void> = {
-  "a lesson": () => noteLesson(2, { done: true }),
-  "the lab's progress": () => noteLab({ tests: 3 }),
+  "a lesson": () => noteLesson(1, {}),
+  "the lab's progress": () => noteLab({}),
   "a quiz's result": () => noteQuizResult(progress().quizResult),
 };
 
 for (const [what, writeLate] of Object.entries(lateWrites)) {
   test(`a tab of Ana that records ${what} after a fresh start gives the next student nothing`, () => {
     joinClass(teacher);
-    const before = new Map(items);
-    identify(code, afresh);
-    const expected = progress();
-    staleItems = before;
-    writeLate();
-    staleItems = undefined;
-    assert.deepEqual(progress(), expected);
+    wantNoEffect(() => identify(code, afresh), writeLate, progress);
   });
 }
 

@@ -35,8 +35,8 @@ const userNumber = (): number => Number(remembered(userKey)) || 0;
 
 /** Stores a membership after somebody has arrived, has answered or has left. No open tab may undo that. */
 function write(code: string, membership: Stored): void {
-  fenceOffLateWrites(keyOf(code));
   remember(keyOf(code), JSON.stringify(membership));
+  fenceOffLateWrites(keyOf(code));
 }
 
 /** Returns this browser's member of a class. It has no membership while the browser is in another class. */
