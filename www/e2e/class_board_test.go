@@ -297,7 +297,8 @@ func TestQuizThatIsHandedInWithoutTheTeacherOutlastsTheNextStudent(t *testing.T)
 	teacher = desk.open(s.url + "class/")
 	teacher.find(".results").wantText("1 of 2 submitted")
 	waitTrue(t, next, "Ana's key and result to leave this browser", spreadTimeout,
-		`JSON.parse(localStorage[localStorage["tabraft.class." + localStorage["tabraft.class"] + ".key"]]).unsent.length === 0`)
+		`((key) => JSON.parse(localStorage[key]).unsent.length === 0)(
+			localStorage["tabraft.class." + localStorage["tabraft.class"] + ".key"])`)
 }
 
 // When 20 of 30 students fail at once, the board ends on a laptop's first screen, with rows below the cards.

@@ -119,11 +119,12 @@ var labWalk = walk{
 			lab.write(file.name, file.text + line);
 			sessionStorage.written = (sessionStorage.written ?? "") + line`),
 		inOrder(
-			scripted(`window.before = { tab: text(".chapters [aria-current]").split(" ")[0], files: lab.files().length }`),
+			scripted(`window.chapter = text(".chapters [aria-current]").split(" ")[0];
+				window.files = lab.files().length`),
 			pressing(".file-menu > button", ""),
 			pressing("[role=menuitem]", "Delete"),
-			scripted(`while (before.files > 1 && lab.files().length === before.files) await pause(); // a version is stored
-				if (!text(".chapters [aria-current]").startsWith(before.tab)) throw new Error("it has left " + before.tab);
+			scripted(`while (files > 1 && lab.files().length === files) await pause(); // a version is stored first
+				if (!text(".chapters [aria-current]").startsWith(chapter)) throw new Error("it has left " + chapter);
 				const undoButtons = all(".notice-line button").filter((button) => button.textContent.includes("Undo"));
 				if (undoButtons.length > 1) throw new Error("two notices offer Undo")`),
 			pressing(".notice-line button", "Undo"),
@@ -200,7 +201,8 @@ func TestWalkThroughTheLessons(t *testing.T) {
 			await stage.lesson(pick([1, 2]));
 			await pause();
 			if (!saved().story && !saved().done) throw new Error("the session of lesson 1 is lost")`),
-			scripted(`await stage.run(pick(["play 200ms", "crash leader", "propose leader x=1", "new 1 2 3"])).catch(() => {})`),
+			scripted(`await stage.run(pick(["play 200ms", "crash leader", "propose leader x=1", "new 1 2 3"]))
+				.catch(() => {})`),
 			scripted(`await stage.step(pick([-5, 3])).catch(() => {})`),
 			pressing(".tasks .primary", ""),
 			pressing(".tasks .actions button", ""),
