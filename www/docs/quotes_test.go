@@ -68,8 +68,7 @@ func TestREADMEQuotesTheManualsFigures(t *testing.T) {
 		{"of which # vote", limits, "| Voters | # |"},
 		{"Edge #, Firefox #, Safari #", "reference/platforms.md", "Edge #, Firefox #, Safari #"},
 		{"| Commit latency*| # ms | # ms", benchmarks, "| Commit latency on the leader*| # /*ms |*| # /*ms |"},
-		{"closing the leader | # ms; # to # ms", benchmarks,
-			"| Tab closed |*|*|\n| The same in new tabs | # ms | # to # ms |"},
+		{"closing the leader | # ms |", benchmarks, "| Tab closed |*|\n| The same in new tabs | # ms |"},
 		{"timeout of # to # ms", benchmarks, "timeout of # to # ms"},
 		{"# in flight | #/s | #/s", benchmarks, "| 1 |*|*|*|\n| Commits of 100 bytes | # | #/s | #/s |"},
 	} {
