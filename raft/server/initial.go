@@ -22,25 +22,31 @@ func isInMemory(m node.StateMachine) bool {
 	return !onDisk
 }
 
-// byteCount is a writer that only counts.
-type byteCount uint64
+// byteCounts is a writer that ignores the order of its input.
+type byteCounts struct {
+	total uint64
+	each  [256]uint64
+}
 
-func (n *byteCount) Write(data []byte) (int, error) {
-	*n += byteCount(len(data))
+func (c *byteCounts) Write(data []byte) (int, error) {
+	c.total += uint64(len(data))
+	for _, b := range data {
+		c.each[b]++
+	}
 	return len(data), nil
 }
 
 // initialState returns the node.Bootstrap.State of a machine. That is only the size of its snapshot, because equal
 // states can have other bytes: gob does not sort a map, and a snapshot may name its server.
 func initialState(m node.StateMachine) uint64 {
-	var first, second byteCount
+	var first, second byteCounts
 	if !isInMemory(m) || backUpUnusedMachine(&first, m) != nil || backUpUnusedMachine(&second, m) != nil {
 		return 0
 	}
 	if first != second {
-		return 0 // even the size varies, as with a time stamp
+		return 0 // each snapshot has a time or a random number, so even its size may vary
 	}
-	return uint64(first)
+	return first.total
 }
 
 // awaitFirstSnapshot lets a server that is stopped right after its first start finish that snapshot.

@@ -145,11 +145,14 @@ func TestClusterStartsOnlyFromEqualMachines(t *testing.T) {
 	}
 }
 
-// stampedTally has another snapshot each time.
-type stampedTally struct{ *tally }
+// stampedTally has another snapshot each time, whose stamp happens to have a constant width.
+type stampedTally struct {
+	*tally
+	width int
+}
 
 func (m stampedTally) Snapshot() []byte {
-	return append(m.tally.Snapshot(), make([]byte, stamps.Add(1))...)
+	return append(m.tally.Snapshot(), bytes.Repeat([]byte{byte(stamps.Add(1))}, m.width)...)
 }
 
 var stamps atomic.Int64
@@ -157,8 +160,8 @@ var stamps atomic.Int64
 func TestSnapshotsThatAlwaysDifferAreNotCompared(t *testing.T) {
 	tier.Long(t)
 	all := newMembers(t, 2)
-	for _, m := range all {
-		m.cfg.Machine = stampedTally{&tally{map[string]int{}}}
+	for i, m := range all {
+		m.cfg.Machine = stampedTally{&tally{map[string]int{}}, 1 + i}
 	}
 	start(all...)
 	all[0].write("add")
