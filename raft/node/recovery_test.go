@@ -151,7 +151,7 @@ func (f *bootstrapCluster) up(ids ...raft.ID) {
 		if int(id) <= f.size {
 			proposal := f.random.Uint64() | 1
 			cfg.Bootstrap = func() (Bootstrap, error) {
-				return Bootstrap{raft.BootstrapCluster(f.ids()...), 1, proposal}, nil
+				return Bootstrap{First: raft.BootstrapCluster(f.ids()...), Digest: 1, Cluster: proposal}, nil
 			}
 		}
 		if f.configure != nil {
@@ -280,7 +280,9 @@ func TestInitialMembersWithDifferentFirstSavesWait(t *testing.T) {
 	withBootstrapCluster(t, 3, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1, 2)
 		f.configure = func(cfg *Config) {
-			cfg.Bootstrap = func() (Bootstrap, error) { return Bootstrap{raft.BootstrapCluster(1, 2, 3), 2, 5}, nil }
+			cfg.Bootstrap = func() (Bootstrap, error) {
+				return Bootstrap{First: raft.BootstrapCluster(1, 2, 3), Digest: 2, Cluster: 5}, nil
+			}
 		}
 		f.up(3)
 		f.expectNoLeader()
