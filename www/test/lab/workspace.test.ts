@@ -23,6 +23,7 @@ beforeEach(() => {
 const slowly = <T>(run: () => Promise<T>) => new Promise((done) => setTimeout(done, transactionTime)).then(run);
 const store: Store = {
   ...storeInMemory,
+  read: () => storeInMemory.read().then((stored) => slowly(async () => stored)),
   update: (change) => slowly(() => storeInMemory.update(change)),
   addVersion: (version) => (isFull ? Promise.reject(new Error("full")) : storeInMemory.addVersion(version)),
 };
@@ -32,10 +33,10 @@ class Tab {
   workspace!: Workspace;
   #session = new Browser().sessionStorage;
 
-  /** Loads a page, in place of any that the tab has had. */
-  async load(): Promise<this> {
+  /** Loads a page, in place of any that the tab has had. `opened` runs as soon as the work is shown. */
+  async load(opened?: (workspace: Workspace) => void): Promise<this> {
     this.page = new Page(Object.assign(browser, { sessionStorage: this.#session }));
-    await this.do(() => (this.workspace = newWorkspace(store)).open());
+    await this.do(() => (this.workspace = newWorkspace(store)).open().then(() => opened?.(this.workspace)));
     return this;
   }
 
@@ -110,6 +111,23 @@ test("a fresh start in another tab moves the code into a version", async () => {
   await tab.do(() => (startAfresh("Mia"), tab.page.dispatchEvent(new Event("storage"))));
   assert.deepEqual(tab.workspace.model.files.list, lab.starts[0]!.files);
   assert.match(tab.workspace.versions[0]!.archive, /by Mia/);
+});
+
+test("a lab that opens while another tab starts afresh has none of the old code, and stays at its gap", async () => {
+  for (let lead = 0; lead < 8 * transactionTime; lead += transactionTime / 4) {
+    browser = new Browser();
+    const other = await new Tab().load();
+    await other.write(fileName, "by Mia");
+    await other.do(() => (startAfresh("Mia"), other.page.dispatchEvent(new Event("storage"))), lead);
+    let firstShown: unknown;
+    const tab = await new Tab().load(({ model }) => {
+      firstShown = model.files.list;
+      model.gaps.go(3);
+    });
+    for (const told of [other, tab]) await told.do((workspace) => workspace.persist());
+    const gap = tab.workspace.model.gaps.current()?.number;
+    assert.deepEqual([firstShown, gap], [lab.starts[0]!.files, 3], `${lead} ms later`);
+  }
 });
 
 // A save begins 500 ms after an edit, so these pauses end before it, during its transaction, and after it.

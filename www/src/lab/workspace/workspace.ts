@@ -119,6 +119,7 @@ export class Workspace {
   /** Loads and shows the stored work. Resolves to true on the first visit. */
   async open(): Promise<boolean> {
     if (rememberedInTab()[linkNoticeKey]) this.#showLinkNotice(true);
+    const isOfPreviousStudent = freshStart().codeOf !== "";
     try {
       const left = stashed();
       if (left) {
@@ -145,7 +146,9 @@ export class Workspace {
     if (unsavedKeys().length > 0) await this.persist();
     this.#uneditedText = files.text;
     this.#isOpen = true;
-    return (await this.#startAfresh()) || first;
+    if (await this.#startAfresh()) return true;
+    if (isOfPreviousStudent) await this.persist(); // another tab has set the code aside since it was read
+    return first;
   }
 
   /** Call it when the page is closed or left. There may be no time for a transaction after that. */
