@@ -216,9 +216,9 @@ func TestBundledApplicationsKeepTheirRooms(t *testing.T) {
 	tb := site.visit(b, pageVisit{second, "/diary/days/monday", "A"})
 
 	// A link keeps the tab's room only within its application.
-	tb.leaveBy(`location.href = "/diary/"`)
+	tb.leaveBy(`delete window.result, (location.href = "/diary/")`)
 	site.wantRoom(tb, "a link within the diary", "A")
-	tb.leaveBy(`location.href = "/game/"`)
+	tb.leaveBy(`delete window.result, (location.href = "/game/")`)
 	site.wantRoom(tb, "a link to the game", "refused")
 }
 
