@@ -4,30 +4,21 @@ import * as cm from "../../../vendor/codemirror.mjs";
 import { placeOfImport } from "./imports";
 import type { Language } from "./language";
 import type { Completion } from "./language-json";
+import { postponer } from "./postponed-completion";
 import { documentation } from "./tooltips";
 
 /** Matches the name before the cursor, which may be empty. */
 const nameBefore = /[\p{L}\p{N}_]*$/u;
 
 export function completion(language: Language, file: string): cm.Extension {
-  /** The latest request that came before the language service was loaded. */
-  let postponed: cm.CompletionContext | undefined;
-  const resume = () => {
-    const { view, state, pos } = postponed!;
-    if (view?.hasFocus && view.state.doc === state.doc && view.state.selection.main.head === pos)
-      cm.startCompletion(view);
-  };
+  const postpone = postponer(language);
   const source: cm.CompletionSource = async (context) => {
     const { state, pos, explicit } = context;
     const typed = typedAt(state, pos),
       from = pos - typed.length;
     const afterDot = state.doc.sliceString(from - 1, from) === ".";
     if (!explicit && typed === "" && !afterDot) return null;
-    if (!explicit && !language.started) {
-      if (!postponed) language.ready.on(resume);
-      postponed = context;
-      return null;
-    }
+    if (postpone(context)) return null;
     const found = await language.ask("complete", file, pos).catch(() => null);
     return found && { from, options: found.map(option), validFor: /^(?:[\p{L}_][\p{L}\p{N}_]*)?$/u };
   };
