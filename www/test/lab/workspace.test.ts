@@ -33,10 +33,12 @@ class Tab {
   workspace!: Workspace;
   #session = new Browser().sessionStorage;
 
+  constructor(readonly ownStore = store) {}
+
   /** Loads a page, in place of any that the tab has had. `opened` runs as soon as the work is shown. */
   async load(opened?: (workspace: Workspace) => void): Promise<this> {
     this.page = new Page(Object.assign(browser, { sessionStorage: this.#session }));
-    await this.do(() => (this.workspace = newWorkspace(store)).open().then(() => opened?.(this.workspace)));
+    await this.do(() => (this.workspace = newWorkspace(this.ownStore)).open().then(() => opened?.(this.workspace)));
     return this;
   }
 
@@ -128,6 +130,29 @@ test("a lab that opens while another tab starts afresh has none of the old code,
     const gap = tab.workspace.model.gaps.current()?.number;
     assert.deepEqual([firstShown, gap], [lab.starts[0]!.files, 3], `${lead} ms later`);
   }
+});
+
+test("a tab that is slow to start afresh leaves alone what the new student has written in another one", async () => {
+  let delay = 0;
+  const versions = () => new Promise((done) => setTimeout(done, delay)).then(store.versions);
+  const slow = await new Tab({ ...store, versions }).load();
+  await slow.write(fileName, "by Mia");
+  delay = 8000;
+  await slow.do(() => (startAfresh("Mia"), slow.page.dispatchEvent(new Event("storage"))));
+  const tab = await new Tab().load();
+  await tab.write(fileName, "by Ben", 2 * delay);
+  for (const told of [slow, tab]) await told.do((workspace) => workspace.persist());
+  assert.deepEqual([tab.read(), slow.read()], ["by Ben", "by Ben"]);
+});
+
+test("a tab that left with an unsaved edit takes back nothing after a long sitting in another tab", async () => {
+  const [beside, leaving] = [await new Tab().load(), await new Tab().load()];
+  await leaving.write(fileName, "last edit", 0);
+  await leaving.close();
+  await beside.do((workspace) => workspace.followStorage());
+  for (let edit = 1; edit <= 100; edit++) await beside.write(fileName, `edit ${edit}`);
+  await leaving.load();
+  assert.deepEqual([leaving.read(), browser.versions], ["edit 100", []]);
 });
 
 // A save begins 500 ms after an edit, so these pauses end before it, during its transaction, and after it.

@@ -27,7 +27,7 @@ export interface Stored extends Work {
   page: number;
   /** The id of the first save into the empty store, or 0 if that is not known. */
   firstSave: number;
-  /** The ids of the latest saves, by which a page finds out whether a save before its reload has completed. */
+  /** The id of each recent page's latest save, by which it finds out after a reload whether that has completed. */
   saves: number[];
   /** The latest conflict between two tabs. */
   conflict?: { id: number; files: string[] };

@@ -45,6 +45,7 @@ export interface Page {
 
 export class Sync {
   known: Known = { page: Math.random(), text: "", base: [] };
+  #lastSave: number | undefined;
 
   constructor(
     readonly store: SharedStore,
@@ -75,7 +76,7 @@ export class Sync {
         if (text === this.known.text && !always && conflicts.length === 0) return undefined;
       } else if (files.length === 0) return undefined;
       const conflict = conflicts.length > 0 ? { id, files: conflicts } : stored?.conflict;
-      const saves = [...(stored?.saves ?? []).slice(1 - maxSaves), id];
+      const saves = [...(stored?.saves ?? []).filter((save) => save !== this.#lastSave), id].slice(-maxSaves);
       const isEdit = !stored || text !== this.known.text;
       const editedAt = isEdit ? Date.now() : stored.editedAt;
       const firstSave = stored ? stored.firstSave : id;
@@ -95,6 +96,7 @@ export class Sync {
       this.known.pending = { id, files };
       return { work: saved, versions };
     });
+    if (saved) this.#lastSave = id;
     if (this.known.pending?.id === id) this.setBase(this.known.pending.files, saved);
     if (versions.length > 0) this.page.versionsAdded();
     return saved;

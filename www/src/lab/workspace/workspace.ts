@@ -183,15 +183,13 @@ export class Workspace {
     const { codeOf } = freshStart();
     if (codeOf === "" || this.#isStartingAfresh) return false;
     this.#isStartingAfresh = true;
-    const backup = await this.#replace(
-      () => this.lab.starts[0]!,
-      `by ${codeOf}, before a new student began`,
-      "You have started afresh.",
-    );
-    if (backup === "refused") {
+    const backup = await this.keepVersion(`by ${codeOf}, before a new student began`);
+    // Another tab may have done all this meanwhile, and the new student may be at work there.
+    if (backup === "refused" || freshStart().codeOf === "") {
       this.#isStartingAfresh = false;
       return false;
     }
+    this.#replaceKept(this.lab.starts[0]!, "You have started afresh.", backup);
     const words = `You have started afresh. The code of ${codeOf} is under File, Earlier versions.`;
     this.notices.say(backup === "kept" ? words : "", true);
     this.model.gaps.restore({ right: {}, chosen: 0 });
@@ -219,15 +217,17 @@ export class Workspace {
   /** Replaces all files, unless they cannot be kept as an earlier version. */
   async #replace(given: () => GivenFiles, why: string, words: string): Promise<Backup> {
     const backup = await this.keepVersion(why);
-    if (backup === "refused") return backup;
-    const { files, gaps } = given();
+    if (backup !== "refused") this.#replaceKept(given(), words, backup);
+    return backup;
+  }
+
+  #replaceKept({ files, gaps }: GivenFiles, words: string, backup: Backup): void {
     this.model.files.replace(files, fileOfMake(files));
     this.model.runs.clear();
     this.model.gaps.begin(gaps);
     this.#linked = {};
     this.#sayReplaced(words, backup);
     this.#showLinkNotice(false);
-    return backup;
   }
 
   /**
