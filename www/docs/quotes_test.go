@@ -71,6 +71,8 @@ func TestREADMEQuotesTheManualsFigures(t *testing.T) {
 		{"closing the leader | # ms |", benchmarks, "| Tab closed |*|\n| The same in new tabs | # ms |"},
 		{"timeout of # to # ms", benchmarks, "timeout of # to # ms"},
 		{"# in flight | #/s | #/s", benchmarks, "| 1 |*|*|*|\n| Commits of 100 bytes | # | #/s | #/s |"},
+		{"of # KB, with # in flight | #/s | #/s", benchmarks, "|*| 1 |*|*|*|\n| Commits of # KB | # | #/s | #/s |"},
+		{"downloads # MB", benchmarks, "# MB with gzip"},
 	} {
 		quoted := findFigures(t, "README.md", rest, c.readme)
 		original := findFigures(t, c.page, doctest.Read(t, "www/docs/"+c.page), c.original)

@@ -79,9 +79,11 @@ func TestJavaScriptGuide(t *testing.T) {
 		const print = (job, fence) => { window.token = fence }, poll = (signal) => { window.polls = !signal.aborted }
 		` + strings.Join(doctest.Blocks(t), "")
 	tb := startBrowser(t, browserOptions{}).open(pageWith(t, func() string { return script }))
-	waitTrue(t, tb, "the lock and the poller", gatherTimeout, `window.token > 0 && window.polls === true`)
-	for key, want := range map[string]string{"color": "green", "n": "1", "owner": "Mia", "online/mia": "Mia",
-		"last job": "7"} {
+	const hasRun = `window.token > 0 && window.polls === true`
+	waitTrue(t, tb, "the lock and the poller", gatherTimeout, hasRun)
+	tb.reload() // the examples also run in a room that has their keys
+	waitTrue(t, tb, "the lock and the poller, after a reload", gatherTimeout, hasRun)
+	for key, want := range map[string]string{"color": "green", "n": "2", "online/mia": "Mia", "last job": "7"} {
 		if got := tb.get(key).value(); got != want {
 			t.Errorf("%s is %s, want %s", key, got, want)
 		}
