@@ -88,6 +88,8 @@ const maxPapers = 8;
 export interface MembershipStorage {
   read(): string | null;
   write(text: string): void;
+  /** Keeps other tabs from undoing the last write, if they have not seen it yet. */
+  fence?(): void;
 }
 
 /** Returns where the teacher last sent the class, or "" if that was in an earlier session. */
@@ -217,14 +219,16 @@ export class Member {
   rename(typed: string): string {
     const name = normalizeName(typed);
     if (name === "") return "Type a name first.";
-    this.setFact("name", name);
     this.#change((kept) => (kept.unnamed ? { ...kept, unnamed: false } : kept));
+    this.setFact("name", name);
     return "";
   }
 
-  /** Sets a fact that is not part of this browser's progress. Returns false if the student has left the class. */
+  /** Sets a fact that the student has entered. Returns false if the student has left the class. */
   setFact(key: string, value: string): boolean {
-    return this.#change((kept) => ({ ...kept, facts: put(kept.facts, key, value, this.#now(kept)) }));
+    const isSet = this.#change((kept) => ({ ...kept, facts: put(kept.facts, key, value, this.#now(kept)) }));
+    if (isSet) this.storage.fence?.(); // unlike progress, it would not be recorded again
+    return isSet;
   }
 
   /** Handles a message from the teacher. Returns undefined if it is malformed or refused. */

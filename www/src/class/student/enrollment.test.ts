@@ -3,6 +3,7 @@ import { beforeEach, test } from "node:test";
 
 import { remember, remembered } from "../../platform/web-storage";
 import { freshStart, noteCodeChecksum, noteQuizResult, noteLab, noteLesson, progress } from "../../ui/progress";
+import type { Member } from "../model/member";
 import { codeOf, keysOf, readKey } from "../net/crypto";
 import { arrivalIn, identify, joinClass, leaveClass, memberOf } from "./enrollment";
 import { unownedWork } from "./ownership";
@@ -252,6 +253,25 @@ for (const [change, steps] of Object.entries(changesOfUser)) {
       () => [arrivalIn(code), memberOf(code).membership],
     );
     assert.equal(tab.membership, undefined);
+  });
+}
+
+const entries: Record<string, (tab: Member) => unknown> = {
+  "a name": (tab) => tab.rename("Zed"),
+  "the generated name": (tab) => tab.rename(tab.name),
+  "a student number": (tab) => tab.setFact("number", "42"),
+};
+
+for (const [what, enter] of Object.entries(entries)) {
+  test(`a student's tab that learns late of ${what} does not undo it`, () => {
+    joinClass(teacher);
+    identify(code, afresh);
+    const [tab, other] = [memberOf(code), memberOf(code)];
+    wantNoEffect(
+      () => enter(tab),
+      () => other.recordProgress({ "lesson 2": "done" }),
+      () => [tab.name, tab.number, tab.membership!.unnamed],
+    );
   });
 }
 

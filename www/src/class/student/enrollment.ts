@@ -45,6 +45,7 @@ export function memberOf(code: string): Member {
   const storage = {
     read: () => (remembered(classKey) === code ? remembered(key) : null),
     write: (text: string) => remember(key, text),
+    fence: () => fenceOffLateWrites(key),
   };
   return new Member(storage, () => Date.now());
 }
