@@ -220,7 +220,7 @@ export class Member {
     const name = normalizeName(typed);
     if (name === "") return "Type a name first.";
     this.#change((kept) => (kept.unnamed ? { ...kept, unnamed: false } : kept));
-    this.setFact("name", name);
+    this.setFact("name", name); // last, so that its fence covers both changes
     return "";
   }
 

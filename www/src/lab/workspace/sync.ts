@@ -45,6 +45,7 @@ export interface Page {
 
 export class Sync {
   known: Known = { page: Math.random(), text: "", base: [] };
+  /** The id of this page's latest save. The next one takes its place, so that other pages' ids stay in the list. */
   #lastSave: number | undefined;
 
   constructor(
@@ -76,7 +77,8 @@ export class Sync {
         if (text === this.known.text && !always && conflicts.length === 0) return undefined;
       } else if (files.length === 0) return undefined;
       const conflict = conflicts.length > 0 ? { id, files: conflicts } : stored?.conflict;
-      const saves = [...(stored?.saves ?? []).filter((save) => save !== this.#lastSave), id].slice(-maxSaves);
+      const otherSaves = (stored?.saves ?? []).filter((save) => save !== this.#lastSave);
+      const saves = [...otherSaves, id].slice(-maxSaves);
       const isEdit = !stored || text !== this.known.text;
       const editedAt = isEdit ? Date.now() : stored.editedAt;
       const firstSave = stored ? stored.firstSave : id;
