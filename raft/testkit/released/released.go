@@ -62,6 +62,7 @@ var All = []Release{
 	{Commit: "c99b65aa", NumberedKeys: 320, Samples: inBrowsers | Server | Tickets},
 	{Commit: "68cfe4d4", NumberedKeys: 320, Samples: inBrowsers | Server | Tickets},
 	{Commit: "88a2a09c", NumberedKeys: 320, Samples: inBrowsers | Server | Tickets},
+	{Commit: "2d06a34f", NumberedKeys: 320, Samples: inBrowsers | Server | Tickets},
 }
 
 // inBrowsers are the samples from browsers that most releases have.
