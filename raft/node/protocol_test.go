@@ -12,16 +12,15 @@ import (
 )
 
 func TestOnlyNeighboringReleasesShareACluster(t *testing.T) {
-	const voter = `"log":{"voters":["0000000000000002"]`
 	for name, c := range map[string]struct {
 		report     string
 		refusal    error
 		isOutdated bool
 	}{
-		"without a log":                  {`{}`, wire.ErrTooOld, true},
-		"without mayLead":                {`{"protocol":2,` + voter + `}}`, wire.ErrTooOld, true},
-		"the previous release":           {`{"protocol":2,` + voter + `,"mayLead":true}}`, nil, true},
-		"the previous release's Start":   {`{` + voter + `,"mayLead":true}}`, nil, true},
+		"without a number":               {`{"log":{}}`, wire.ErrTooOld, true},
+		"without a number or a log":      {`{}`, wire.ErrTooOld, true},
+		"two releases ago":               {reportWithProtocol(recovery.Protocol - 2), wire.ErrTooOld, true},
+		"the previous release":           {reportWithProtocol(recovery.Protocol - 1), nil, true},
 		"this release":                   {reportWithProtocol(recovery.Protocol), nil, false},
 		"the next release":               {reportWithProtocol(recovery.Protocol + 1), nil, false},
 		"the release after the next one": {reportWithProtocol(recovery.Protocol + 2), wire.ErrTooNew, false},

@@ -155,7 +155,7 @@ func (i internalNode) Attach(servers []raft.ID) {
 }
 
 func (i internalNode) Screen(from recovery.Peer, text string) (displaces bool, err error) {
-	report, err := recovery.DecodeReport(from.ID, text)
+	report, err := recovery.DecodeReport(text)
 	if err != nil {
 		return false, err
 	}

@@ -16,7 +16,6 @@
 // # Reading order
 //
 //	server.go, incarnation.go, frames.go       a server, and how an incarnation connects the layers
-//	protocol.go                                which releases may share a room
 //	watch.go                                   the loop that reacts to changes of the room
 //	lifecycle.go, phases.go, stop_reasons.go   starting, crashing and stopping
 //	commands.go, order.go,

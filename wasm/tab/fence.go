@@ -29,11 +29,6 @@ func (h *storedHistory) outrank(other lineage.Record) bool {
 	return true
 }
 
-// mayBeJoinedBy reports whether a history need not wait for r to raise its tokens.
-func (r rival) mayBeJoinedBy(own lineage.Record) bool {
-	return outranks(r.Record, own) || !r.raisesFence
-}
-
 // fenceBase returns the base of the tokens in this server's copy of the store. The caller holds mu.
 func (p *ephemeralKeys) fenceBase(cluster uint64) uint64 {
 	if text, _ := p.inc.machine.Get(historyKey); text != p.history {

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/lineage"
 	"tabraft/raft/testkit/must"
 	"tabraft/wasm/tab/view"
 )
@@ -19,13 +18,11 @@ var otherReleases = map[string]struct {
 	change  func(*digest)
 	refusal string
 }{
-	"the previous release":        {func(d *digest) { d.Protocol = 0 }, ""},
-	"the next release":            {func(d *digest) { d.Protocol++ }, ""},
-	"the release after the next":  {func(d *digest) { d.Protocol += 2 }, "new"},
-	"without atomic transactions": {func(d *digest) { d.Protocol, d.Version = 0, 3 }, "old"},
-	"without the cluster's ID":    {func(d *digest) { d.Protocol, d.Cluster = 0, 0 }, "old"},
-	"with choices that do not count": {
-		func(d *digest) { d.Protocol, d.History, d.CountsChoices = 0, &lineage.Record{ID: d.Cluster}, false }, "old"},
+	"the previous release":         {func(d *digest) { d.Protocol-- }, ""},
+	"the next release":             {func(d *digest) { d.Protocol++ }, ""},
+	"the release after the next":   {func(d *digest) { d.Protocol += 2 }, "new"},
+	"two releases ago":             {func(d *digest) { d.Protocol -= 2 }, "old"},
+	"without a number":             {func(d *digest) { d.Protocol = 0 }, "old"},
 	"with an older storage report": {func(d *digest) { d.StorageReport = `{"cluster":7}` }, "old"},
 }
 
@@ -102,7 +99,7 @@ func wantRefusal(t *testing.T, own, other *testServer, age string) {
 
 func TestNewcomerNamesTheOldPageThatCannotAdmitIt(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		w.changeDigest = otherReleases["without atomic transactions"].change
+		w.changeDigest = otherReleases["without a number"].change
 		old := w.startFirst()
 		w.changeDigest = nil
 		newcomer := w.join()

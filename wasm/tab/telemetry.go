@@ -59,16 +59,20 @@ const (
 	framePart         = 'p'
 )
 
+// roomProtocol is the number of the protocol between the servers of a room, which is in each digest. A server refuses
+// the pages and peers of releases that cannot run beside its own: see wire.CheckProtocol.
+const roomProtocol = 3
+
 // A digest is the status report that a server sends to the other servers. It is encoded as the byte frameDigest
 // followed by JSON.
 type digest struct {
 	summary
-	Protocol      int     `json:"protocol"` // see protocol.go
+	Protocol      int     `json:"protocol"` // see roomProtocol
 	Lesson        *lesson `json:"lesson"`
 	StorageReport string  `json:"traces"`
 	// Name is the display name that a user gave to the server, if any.
 	Name string `json:"name,omitempty"`
-	// Connected is the number of connected servers, and at least 1, which servers of protocol 1 expect.
+	// Connected is the number of connected servers.
 	Connected int `json:"connected,omitempty"`
 	// Election describes the last election that the server witnessed, but only if the server won it.
 	Election *view.Election `json:"election,omitempty"`
@@ -80,8 +84,6 @@ type digest struct {
 	Cluster       uint64          `json:"cluster,omitempty"`
 	History       *lineage.Record `json:"history,omitempty"`
 	Configuration string          `json:"configuration,omitempty"`
-	// CountsChoices is set with History. Servers of protocol 1 expect it.
-	CountsChoices bool `json:"countsChoices,omitempty"`
 	// InApplication is set by a page that has called join(): see present.go.
 	InApplication bool `json:"inApplication,omitempty"`
 	// Rotations lists the room's links that the server knows of: see rotations.go.
@@ -251,7 +253,7 @@ func (t *telemetry) receive(from raft.ID, frame []byte) (d digest, err error) {
 	} else if err := json.Unmarshal(frame[1:], &d); err != nil {
 		return d, err
 	}
-	if err := wire.CheckProtocol(roomProtocol, d.protocol()); err != nil {
+	if err := wire.CheckProtocol(roomProtocol, d.Protocol); err != nil {
 		return d, err
 	}
 	t.record(from, d).frame = frame

@@ -32,13 +32,14 @@ test("a malformed message is not taken for one of another release", () => {
     assert.equal(mismatchOf(message), undefined);
 });
 
-test("the teacher accepts a student's page of the previous release, which sends no number", () => {
-  assert.deepEqual(classWithAnn().report({ papers: {} }), [[1], ""]);
+test("the teacher accepts a student's page of the previous release", () => {
+  assert.deepEqual(classWithAnn().report({ protocol: protocol - 1, papers: {} }), [[1], ""]);
 });
 
 test("the teacher refuses an older page of a student, and names it until it has closed", () => {
   const { teacher, ann, report } = classWithAnn();
-  assert.deepEqual(report({}), [[], "The page of Ann is too old for this class. Ask them to reload it."]);
+  const refusal = "The page of Ann is too old for this class. Ask them to reload it.";
+  assert.deepEqual(report({ papers: {} }), [[], refusal]);
   teacher.receive({ type: "left", peer: { id: ann.identity.id, incarnation: "0" } });
   assert.deepEqual(teacher.room.refused, []);
 });
@@ -65,7 +66,7 @@ test("a student follows a teacher's page of the previous release, but neither an
       member.receive({ at: Date.now(), said: { go: [Date.now(), "lesson 2"] }, ...fields });
       return [member.refusal, member.takeCommand()];
     });
-  assert.deepEqual(hear({}), ["older", undefined]);
+  assert.deepEqual(hear({ got: "" }), ["older", undefined]);
   assert.deepEqual(hear({ protocol: protocol + 2, got: "" }), ["newer", undefined]);
-  assert.deepEqual(hear({ got: "" }), [undefined, "lesson 2"]);
+  assert.deepEqual(hear({ protocol: protocol - 1, got: "" }), [undefined, "lesson 2"]);
 });

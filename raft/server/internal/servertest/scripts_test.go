@@ -36,7 +36,7 @@ func script(t *testing.T, size int, episode func(*cluster)) {
 
 // report returns the storage report of a server.
 func (c *cluster) report(s *host) *recovery.Report {
-	report, err := recovery.DecodeReport(s.id, s.StorageReport(raft.None))
+	report, err := recovery.DecodeReport(s.StorageReport(raft.None))
 	must.Succeed(c.t, err)
 	return report
 }

@@ -5,7 +5,7 @@
 // number.
 
 /** Raise this when the messages change in a way that a page must adapt to. */
-export const protocol = 2;
+export const protocol = 3;
 
 /** The release of a refused page, compared with that of this page. */
 export type Mismatch = "older" | "newer";
@@ -18,10 +18,7 @@ export function mismatchOf(message: unknown): Mismatch | undefined {
 }
 
 function protocolOf(message: unknown): number | undefined {
-  const { protocol: number, told, papers, said, got } = (message ?? {}) as Record<string, unknown>;
+  const { protocol: number, told, said } = (message ?? {}) as Record<string, unknown>;
   if (typeof number === "number") return number;
-  // Protocol 1 sends no number. It differs from the pages before it by these two fields.
-  if (told) return papers === undefined ? 0 : 1;
-  if (said) return got === undefined ? 0 : 1;
-  return undefined;
+  return told || said ? 0 : undefined; // a student's or a teacher's message without a number is too old
 }
