@@ -16,7 +16,7 @@ const packTool = "./www/dev/pack"
 
 // siteSources are the files that packTool reads.
 var siteSources = []string{"www/src", "www/docs", "www/examples", "www/vendor",
-	"ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md"}
+	"ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"}
 
 // Two ways to build the site in www/dist, which the program embeds. They share one stamp, because they write the same
 // files.
