@@ -5,6 +5,7 @@ import (
 	"encoding/gob"
 	"errors"
 	"io"
+	"runtime"
 	"strconv"
 	"time"
 
@@ -29,8 +30,13 @@ var (
 )
 
 func openTickets(path string) (tickets, error) {
-	// bbolt cannot enlarge its memory map while a snapshot is being read, so the map starts large.
-	db, err := bolt.Open(path, 0o600, &bolt.Options{InitialMmapSize: 1 << 30, Timeout: time.Second})
+	// bbolt cannot enlarge its memory map while a snapshot is being read, so the map starts large. On Windows, that
+	// would make the file just as large.
+	options := &bolt.Options{Timeout: time.Second}
+	if runtime.GOOS != "windows" {
+		options.InitialMmapSize = 1 << 30
+	}
+	db, err := bolt.Open(path, 0o600, options)
 	if err != nil {
 		return tickets{}, err
 	}
