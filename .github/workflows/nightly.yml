@@ -1,4 +1,5 @@
 # Searches with fresh seeds, and the tests that are too slow for each change. A failure prints its command and SEED.
+# The schedule runs them only if the repository variable NIGHTLY is set, so that a copy of the repository costs nothing.
 name: nightly
 
 on:
@@ -12,6 +13,7 @@ permissions:
 jobs:
   nightly:
     name: ${{ matrix.name }}
+    if: github.event_name != 'schedule' || vars.NIGHTLY != ''
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     container:
@@ -45,7 +47,7 @@ jobs:
           fetch-depth: 0
       - uses: ./.github/setup
       - if: matrix.name == 'lab-commands'
-        uses: mamba-org/setup-micromamba@v2 # which installs PowerShell
+        uses: mamba-org/setup-micromamba@v3 # which installs PowerShell
       - run: make install-test-deps
       - run: ${{ matrix.command }}
       - if: failure()
