@@ -35,7 +35,7 @@ func TestUserGoSettingsAreIgnored(t *testing.T) {
 
 // For a Go release that can test a Raft but cannot build the lab's page, the error names the release to install.
 func TestGoThatIgnoresAddedPackages(t *testing.T) {
-	const advice = "cannot build the lab's page. Install go1.27.4 from"
+	const advice = "cannot build the lab's page. Install go1.27.5 from"
 	for release, isOld := range map[string]bool{
 		"go1.26.0": true, "go1.26.4 X:simd": true, "go1.26.5": false, "go1.27.4": false,
 	} {

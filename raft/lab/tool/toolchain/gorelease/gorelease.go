@@ -26,7 +26,7 @@ type Release struct {
 // Known lists the supported versions, oldest first. CONTRIBUTING.md explains how to add one.
 var Known = []Release{
 	{Name: "go1.26.12", Ported: true},
-	{Name: "go1.27.4", Ported: true}, // go1.27.5 changes a run in WebAssembly: UnreliableChurn2C with seed 1
+	{Name: "go1.27.5", Ported: true},
 	{Name: "go1.28rc1", Ported: false},
 }
 
