@@ -3,6 +3,7 @@ module tabraft/www/e2e
 go 1.26.0
 
 require (
+	github.com/andybalholm/brotli v1.3.0
 	github.com/chromedp/cdproto v0.162.7
 	github.com/chromedp/chromedp v0.25.0
 	github.com/gorilla/websocket v1.5.3

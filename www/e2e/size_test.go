@@ -1,13 +1,15 @@
 package e2e
 
 import (
+	"bytes"
 	"io"
 	"net/http"
 	"strings"
 	"testing"
 
+	"github.com/andybalholm/brotli"
+
 	"tabraft/raft/testkit/must"
-	"tabraft/raft/testkit/tier"
 )
 
 // maxTabProgram is the size limit of tab.wasm in MB, compressed with the fast brotli setting of a quick build. The
@@ -17,36 +19,26 @@ import (
 // Each type that slices.SortFunc sorts adds about 2 kB, so the program uses sort.SliceStable where speed is no concern.
 const maxTabProgram = 1.69
 
+// The fast tier's site has no brotli files, so the test compresses the program that the first page names.
 func TestTabProgramIsSmall(t *testing.T) {
-	tier.Browser(t)
-	t.Parallel()
-	if _, _, brotli := tabProgram(t, startServer(t)); brotli > maxTabProgram {
-		t.Errorf("tab.wasm has %.2f MB with brotli, at most %.2f are allowed: which package did the last change "+
-			"bring into it? wasm/pion/ice tells how those of pion are kept out", brotli, maxTabProgram)
+	s := startServer(t)
+	answer, err := http.Get(s.url + strings.TrimPrefix(assetOf(t, s, "wasm"), "/"))
+	must.Succeed(t, err)
+	defer answer.Body.Close()
+	program, err := io.ReadAll(answer.Body)
+	if err != nil || !bytes.HasPrefix(program, []byte("\x00asm")) {
+		t.Fatalf("%s: %.20q, %v", answer.Status, program, err)
 	}
-}
 
-// tabProgram returns the size of tab.wasm in MB: uncompressed, with gzip and with brotli.
-func tabProgram(t *testing.T, s *server) (raw, gzip, brotli float64) {
-	t.Helper()
-	client := &http.Client{Transport: &http.Transport{DisableCompression: true}}
-	get := func(path, encoding string) []byte {
-		request, err := http.NewRequest("GET", s.url+strings.TrimPrefix(path, "/"), nil)
-		must.Succeed(t, err)
-		request.Header.Set("Accept-Encoding", encoding)
-		answer, err := client.Do(request)
-		must.Succeed(t, err)
-		defer answer.Body.Close()
-		body, err := io.ReadAll(answer.Body)
-		if err != nil || answer.StatusCode != http.StatusOK {
-			t.Fatalf("%s: %s, %v", path, answer.Status, err)
-		}
-		if got := answer.Header.Get("Content-Encoding"); encoding != "identity" && got != encoding {
-			t.Fatalf("%s: asked for %s, got %q", path, encoding, got)
-		}
-		return body
+	var packed bytes.Buffer
+	w := brotli.NewWriterOptions(&packed, brotli.WriterOptions{Quality: 5, LGWin: 24})
+	_, err = w.Write(program)
+	must.Succeed(t, err)
+	must.Succeed(t, w.Close())
+	size := float64(packed.Len()) / 1e6
+	t.Logf("tab.wasm has %.4f MB with brotli", size)
+	if size > maxTabProgram {
+		t.Errorf("at most %.2f MB are allowed: which package did the last change bring into it? wasm/pion/ice "+
+			"tells how those of pion are kept out", maxTabProgram)
 	}
-	address := assetOf(t, s, "wasm")
-	size := func(encoding string) float64 { return float64(len(get(address, encoding))) / 1e6 }
-	return size("identity"), size("gzip"), size("br")
 }
