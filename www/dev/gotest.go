@@ -31,6 +31,7 @@ type testRun struct {
 
 	passed, skipped int
 	failed          []string
+	seconds         map[string]float64 // how long each test took
 }
 
 // gateSeed is the seed of every tier except the nightly one, unless SEED is set.
@@ -62,6 +63,7 @@ func tierTarget(name string, tests func(*testRun) error) func(*shell) error {
 			return r.noMatch(name)
 		}
 		sh.say("")
+		r.saySlowest()
 		for _, what := range r.failed {
 			sh.say("failed: %s", what)
 			if command := r.repeat(what); name == "nightly" && command != "" {
@@ -187,8 +189,11 @@ func (r *testRun) report(events io.Reader, eachTest bool) {
 		if json.Unmarshal(line, &e) != nil {
 			e.Action, e.Output = "build-output", string(line)
 		}
-		top, _, subtest := strings.Cut(e.Test, "/")
+		top, below, subtest := strings.Cut(e.Test, "/")
 		at := key{e.Package, top}
+		if e.Test != "" && e.Elapsed > 0 && !strings.Contains(below, "/") {
+			r.noteDuration(e.Package+" "+top, subtest, e.Elapsed)
+		}
 		switch {
 		case e.Action == "build-output", e.Action == "output" && r.verbose:
 			fmt.Fprint(r.out, e.Output)

@@ -22,6 +22,8 @@
 //	long_runs.go  benchmarks, soak tests and mutation tests
 //	fuzz.go       runs the fuzz targets as fuzzers
 //	gotest.go     runs go test and prints its results
+//	slowest.go    lists the tests that took longest
+//	wazero.go     the cache of native code that the grader's tests share
 //	lint.go       the linters
 //
 // The first page of a fresh clone waits for this program to compile, so it imports only a few small packages.
@@ -64,10 +66,10 @@ var targets = map[string]func(*shell) error{
 	"test":         tierTarget("fast", testFast),
 	"test-pages":   tierTarget("pages", testPages),
 	"test-long":    tierTarget("long", testLong),
-	"test-lab":     tierTarget("lab", testLab),
+	"test-lab":     tierTarget("lab", withWazeroCache(testLab)),
 	"test-race":    tierTarget("race", testRace),
 	"test-js":      tierTarget("js", testJS),
-	"test-browser": tierTarget("browser", testBrowser),
+	"test-browser": tierTarget("browser", withWazeroCache(testBrowser)),
 	"test-nightly": tierTarget("nightly", testNightly),
 	"test-deploy":  tierTarget("deploy", testDeploy),
 	"lab-broken":   tierTarget("mutants", testMutants),

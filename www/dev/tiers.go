@@ -112,6 +112,7 @@ func runPageTests(r *testRun) error {
 	passed := len(regexp.MustCompile(`(?m)^ *ok \d+`).FindAllString(tap, -1))
 	failures := regexp.MustCompile(`(?ms)^ *not ok \d+ - ([^\n]*)\n.*?^ *\.\.\.$`).FindAllStringSubmatch(tap, -1)
 	r.passed += passed
+	r.notePageDurations(tap)
 	for _, failure := range failures {
 		r.say("%s", failure[0])
 		r.failed = append(r.failed, "www: "+failure[1])

@@ -128,6 +128,7 @@ func TestGradedSubmissionLeavesNoTemporaryFiles(t *testing.T) {
 	dir, temp := t.TempDir(), t.TempDir()
 	must.Succeed(t, toolchain.WriteFiles(dir, textbookFiles(t).below("right")))
 	t.Setenv("TMPDIR", temp)
+	t.Setenv("TABRAFT_TEST_WAZERO_CACHE", "") // as on a teacher's computer
 	o := Options{Folder: filepath.Join(dir, OutFolder), Host: os.Args[:1]}
 	o.Points = parsePoints(t, nil, "runs 1\nTestInitialElection 1\nraces shown")
 	o.OnGraded = func(m *Scorecard) {
