@@ -139,30 +139,6 @@ func TestLastEditOfAClosedTabIsKept(t *testing.T) {
 	other.waitStored("last")
 }
 
-// Older versions of the page kept one service at a time, and moved the other one into the File menu. Opening the moved
-// service's part of the lab restores its files.
-func TestServiceThatAnOlderPageSetAsideIsRestored(t *testing.T) {
-	tier.Browser(t)
-	t.Parallel()
-	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
-	tb.writeWord("current")
-	tb.eval(`new Promise((resolve) => {
-		const opening = indexedDB.open("tabraft-work", 1);
-		opening.onsuccess = () => {
-			const archive = "-- raft.go --\npackage raft\n-- kvraft/client.go --\npackage kvraft // solved\n";
-			const transaction = opening.result.transaction("work", "readwrite");
-			transaction.objectStore("work").put({ at: 1, why: "before shards, with 5 gaps", archive }, ["version", 1]);
-			transaction.oncomplete = () => resolve(opening.result.close());
-		};
-	})`, nil)
-	tb.reload()
-	tb.waitLab()
-	tb.find(".chapters").button("Database").click()
-	tb.waitWord("solved")
-	tb.waitWord("current")
-	tb.waitVersion("before shards, with 5 gaps")
-}
-
 func TestEditorAtAnEmptyGapOfTheDatabase(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()

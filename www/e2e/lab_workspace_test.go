@@ -10,40 +10,6 @@ import (
 	"tabraft/raft/testkit/tier"
 )
 
-// Whatever replaces the Raft keeps the student's services, says so, and shows the new Raft.
-func TestReplacingTheRaftKeepsTheServices(t *testing.T) {
-	tier.Browser(t)
-	t.Parallel()
-	tb := startBrowser(t, browserOptions{}).openLab(startServer(t).url)
-	tb.keepCopiesIn("window.link")
-	tb.fileMenu("Copy a link")
-	waitTrue(t, tb, "the link", loadTimeout, `"link" in window`)
-	tb.eval(`lab.write("first.go", "package raft\n")`, nil)
-	tb.fileMenu("the course's empty skeleton") // the oldest version has no service
-	tb.waitFiles("raft.go util.go persister.go")
-	tb.eval(`for (const name of ["kvraft", "shardkv1"]) lab.write(name + "/a.go", "package a // my work\n")`, nil)
-
-	for i, replace := range []func(){
-		func() { tb.fileMenu("the course's empty skeleton") },
-		func() { tb.leaveBy(`location.assign(link)`) },
-		func() {
-			tb.fileMenu("Earlier versions")
-			tb.find("dialog.versions li:last-child").button("Restore").click()
-		},
-	} {
-		tb.eval(`lab.write("old.go", "package raft\n")`, nil)
-		replace()
-		waitTrue(t, tb, "the new Raft", loadTimeout, `!lab.save().includes("-- old.go --")`)
-		var kept int
-		tb.eval(`lab.save().split("// my work").length - 1`, &kept)
-		if kept != 2 {
-			t.Fatalf("replacement %d has kept %d of 2 services", i, kept)
-		}
-		tb.find(labNotice).wantText("kvraft/ and shardkv1/ were kept")
-		tb.find(".chapters [aria-current]").wantText("Raft")
-	}
-}
-
 func TestLabSaysWhyNothingHappens(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()

@@ -3,9 +3,10 @@
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 
+import { Navigation } from "../../src/lab/gaps/navigation";
 import type { Notice } from "../../src/lab/workspace/notices";
-import type { Store } from "../../src/lab/workspace/work-store";
-import type { Workspace } from "../../src/lab/workspace/workspace";
+import { repeats, type Store } from "../../src/lab/workspace/work-store";
+import type { GivenFiles, Workspace } from "../../src/lab/workspace/workspace";
 import { startAfresh } from "../../src/ui/progress";
 import { Browser, later, now, Page, runUntil, startBrowsers, storeInMemory } from "../class/simulation/browsers";
 import { fileName, lab, newWorkspace } from "../class/simulation/small-lab";
@@ -25,8 +26,19 @@ const store: Store = {
   ...storeInMemory,
   read: () => storeInMemory.read().then((stored) => slowly(async () => stored)),
   update: (change) => slowly(() => storeInMemory.update(change)),
-  addVersion: (version) => (isFull ? Promise.reject(new Error("full")) : storeInMemory.addVersion(version)),
+  addVersion: async (version) => {
+    if (isFull) throw new Error("full");
+    const [last] = browser.versions;
+    if (!last || !repeats(version, last)) await storeInMemory.addVersion(version);
+  },
 };
+
+function serviceIn(folder: string) {
+  const files = [{ name: `${folder}/client.go`, text: "starter\n" }];
+  return { title: folder, program: "", files, tests: [], gaps: [] };
+}
+const services = { kvraft: serviceIn("kvraft"), shardkv1: serviceIn("shardkv1") };
+const [databaseFile, shardsFile] = ["kvraft/client.go", "shardkv1/client.go"];
 
 class Tab {
   page!: Page;
@@ -38,7 +50,11 @@ class Tab {
   /** Loads a page, in place of any that the tab has had. `opened` runs as soon as the work is shown. */
   async load(opened?: (workspace: Workspace) => void): Promise<this> {
     this.page = new Page(Object.assign(browser, { sessionStorage: this.#session }));
-    await this.do(() => (this.workspace = newWorkspace(this.ownStore)).open().then(() => opened?.(this.workspace)));
+    await this.do(async () => {
+      this.workspace = newWorkspace(this.ownStore, services);
+      await this.workspace.open();
+      opened?.(this.workspace);
+    });
     return this;
   }
 
@@ -79,6 +95,84 @@ test("after any number of links and a reload, one button brings back the student
   assert.equal(tab.read(), "second");
   await tab.press(tab.workspace.notices.link, "Restore it");
   assert.deepEqual([tab.read(), tab.workspace.notices.link], ["mine", undefined]);
+});
+
+test("Restore it brings back the student's own latest work, both in the Raft and in the database", async () => {
+  const tab = await new Tab().load();
+  const graded = linkTo("graded");
+  const friend = { files: [...linkTo("friend").files, { name: databaseFile, text: "friend's database\n" }] };
+  const code = () => [tab.read(), tab.read(databaseFile)];
+  const open = async (link: GivenFiles) => {
+    await tab.do((workspace) => workspace.openLink(link));
+    assert.ok(tab.workspace.notices.link);
+    return code();
+  };
+  const restore = async () => {
+    await tab.press(tab.workspace.notices.link, "Restore it");
+    return code();
+  };
+
+  await tab.write(fileName, "own");
+  await tab.write(databaseFile, "database");
+  assert.deepEqual(await open(graded), ["graded", "database"]);
+  await tab.write(databaseFile, "later database");
+  assert.deepEqual(await open(friend), ["friend", "friend's database"]);
+  await tab.close();
+  await tab.load();
+  assert.deepEqual(await open(graded), ["graded", "friend's database"]);
+  assert.deepEqual(await restore(), ["own", "later database"]);
+
+  assert.deepEqual(await open(graded), ["graded", "later database"]);
+  await tab.write(fileName, "edited");
+  assert.deepEqual(await open(friend), ["friend", "friend's database"]);
+  assert.deepEqual(await restore(), ["edited", "later database"]);
+
+  // The link's version has the same text as the one that starting over has kept.
+  await tab.write(fileName, "latest");
+  await tab.do((workspace) => workspace.startOver(1));
+  assert.deepEqual(code(), ["package raft", "later database"]);
+  await tab.do((workspace) => workspace.restore(workspace.versions[0]!));
+  assert.deepEqual(code(), ["latest", "later database"]);
+  assert.deepEqual(await open(graded), ["graded", "later database"]);
+  assert.deepEqual(await restore(), ["latest", "later database"]);
+
+  // It has the same text as the newest version.
+  await tab.write(fileName, "passing");
+  await tab.do((workspace) => workspace.keepPassedVersion("A", workspace.model.files.text));
+  assert.deepEqual(await open(graded), ["graded", "later database"]);
+  assert.deepEqual(await restore(), ["passing", "later database"]);
+});
+
+const replacements: Record<string, (workspace: Workspace) => Promise<unknown>> = {
+  "starting over": (workspace) => workspace.startOver(1),
+  "a link": (workspace) => workspace.openLink(linkTo("linked")),
+  "an earlier version": (workspace) => workspace.restore(workspace.versions.at(-1)!),
+};
+for (const [what, replace] of Object.entries(replacements)) {
+  test(`${what} replaces the Raft, keeps the services, says so, and shows the new Raft`, async () => {
+    const tab = await new Tab().load();
+    await tab.write(fileName, "first");
+    await tab.do((workspace) => workspace.startOver(1)); // the oldest version has no service
+    for (const name of ["old.go", databaseFile, shardsFile]) await tab.write(name, "mine");
+    await tab.do(({ model }) => model.files.choose(databaseFile));
+    await tab.do(replace);
+    assert.deepEqual([tab.read("old.go"), tab.read(databaseFile), tab.read(shardsFile)], [undefined, "mine", "mine"]);
+    assert.match(tab.workspace.notices.current!.words, /kvraft\/ and shardkv1\/ were kept/);
+    assert.equal(tab.workspace.model.files.folder, "");
+  });
+}
+
+// Older versions of the page kept one service at a time, and moved the other one into a version.
+test("opening a service that an older page has set aside restores its files, and keeps that version", async () => {
+  const tab = await new Tab().load();
+  await tab.write(fileName, "current");
+  await tab.close();
+  const why = "before shards, with 5 gaps";
+  browser.versions.push({ at: 1, why, archive: `-- ${fileName} --\nolder\n-- ${databaseFile} --\nsolved\n` });
+  await tab.load();
+  await tab.do((workspace) => new Navigation(workspace).openService("kvraft"));
+  assert.deepEqual([tab.read(), tab.read(databaseFile)], ["current", "solved"]);
+  assert.ok(tab.workspace.versions.some((version) => version.why === why));
 });
 
 test("files of which no version can be kept are not replaced", async () => {

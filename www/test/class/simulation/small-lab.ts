@@ -5,7 +5,7 @@ import type { Problem, SourceFile } from "../../../src/coursework/source";
 import { Model, type Dependencies } from "../../../src/lab/model";
 import type { Store } from "../../../src/lab/workspace/work-store";
 import { Workspace } from "../../../src/lab/workspace/workspace";
-import type { RunRequest } from "../../../src/coursework/protocol";
+import type { Lab, RunRequest } from "../../../src/coursework/protocol";
 import { storeInMemory } from "./browsers";
 
 export type Answer = "open" | "wrong" | "right";
@@ -62,9 +62,10 @@ function resultOf(program: string, { rows, test }: RunRequest): { what: "rows" |
 }
 
 /** Returns the lab of the page that is running. It is not open yet. */
-export function newWorkspace(store: Store = storeInMemory): Workspace {
-  const model = new Model(lab, newTools());
-  const workspace = new Workspace(model, lab, {
+export function newWorkspace(store: Store = storeInMemory, services: Lab["services"] = {}): Workspace {
+  const withServices = { ...lab, services };
+  const model = new Model(withServices, newTools());
+  const workspace = new Workspace(model, withServices, {
     openStore: () => store,
     editedFiles: () => model.files.list,
     readArchive: async (text) => [...text.matchAll(/^-- (.+) --\n((?:(?!-- ).*\n)*)/gm)].map(fileIn),
