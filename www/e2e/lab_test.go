@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -20,15 +19,22 @@ func TestLabPage(t *testing.T) {
 	b := startBrowser(t, browserOptions{})
 	tb := b.open(url + "lab/")
 	at := tb.waitBuilt("")
+	link := tb.copyLink()
+	s.write("later.go", "package textbook // saved after the link\n")
+	at = tb.waitBuilt(at)
 
 	t.Run("the whole suite", func(t *testing.T) {
 		wholeSuite(t, tb)
 		s.compareDigests(tb, "ManyElections2A", "Backup2B", "Figure82C", "SnapshotInstallUnCrash2D")
 	})
-	t.Run("seed in the link", func(t *testing.T) {
+	t.Run("a link with a seed and with older code", func(t *testing.T) {
 		first := tb.runLabTest("Figure82C")
 		seed := strings.TrimPrefix(first.Again[strings.Index(first.Again, "with seed"):], "with seed ")
-		other := b.open(fmt.Sprintf("%slab/#test=Figure82C&seed=%s", url, seed))
+		other := b.open(link + "&test=Figure82C&seed=" + seed)
+		other.find(".from-link:not([hidden])").wantText("The link has other code than myraft")
+		waitTrue(t, other, "the folder's files, without an editor or an offer to restore", loadTimeout,
+			`lab.save().includes("saved after the link") && document.querySelector("code-editor").readOnly &&
+				!document.body.innerText.includes("Restore it")`)
 		other.waitBuilt("")
 		if again := other.waitLabTest("Figure82C"); again.Line != first.Line || again.Digest != first.Digest || first.Digest == "" {
 			t.Errorf("seed %s gave\n%s\nand, by its link in another tab,\n%s", seed, first.Line, again.Line)
@@ -68,7 +74,8 @@ func TestLabPage(t *testing.T) {
 	t.Run("the debugger", func(t *testing.T) {
 		s.patch("election.go", " || rf.currentTerm != args.Term || !reply.VoteGranted", " || !reply.VoteGranted")
 		at = tb.waitBuilt(at)
-		debugFailure(t, b.open(url+"lab/#test=Figure8Unreliable2C&seed=3"))
+		tb.eval(`location.hash = "test=Figure8Unreliable2C&seed=3"`, nil)
+		debugFailure(t, tb)
 	})
 	t.Run("the recording", func(t *testing.T) {
 		s.write("say.go", "package textbook\n\nimport \"fmt\"\n\nfunc say(v int) { fmt.Println(\"forgets\", v) }\n")
@@ -150,9 +157,9 @@ func TestLabPage(t *testing.T) {
 	}
 }
 
-// debugFailure uses the debugger with the keyboard, in a tab that a link to a failing run has opened.
+// debugFailure uses the debugger with the keyboard, in a tab that has followed a link to a failing run.
 func debugFailure(t *testing.T, tb *tab) {
-	defer tb.close()
+	defer tb.view(windowWidth, windowHeight, "light")
 	const (
 		panel = "#test-Figure8Unreliable2C"
 		fault = panel + " .text[data-tag=fault]"
