@@ -11,8 +11,8 @@ import (
 )
 
 // A student takes the tour and lesson 1, and solves gap 1. Then the student goes from the skeleton through parts A and
-// B, looks at the other parts on the way, takes the Raft through the room's tour before and after it persists, and
-// hands in the service. Everything is done with the mouse and the keyboard, and only the first page's address is typed.
+// B, looks at the other parts on the way, takes the Raft through the room's tour before it persists, and hands in the
+// service. Everything is done with the mouse and the keyboard, and only the first page's address is typed.
 func TestJourneyOfAStudent(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -30,8 +30,7 @@ func TestJourneyOfAStudent(t *testing.T) {
 	wantShown(t, tb, true, besidesTheGap...)
 
 	// The first draft has a field that Go does not send.
-	persisting := raftInOneFile(t)
-	raft := strings.Replace(persisting, "rf.persister.Save(buf.Bytes(), rf.snapshot)", "", 1)
+	raft := strings.Replace(raftInOneFile(t), "rf.persister.Save(buf.Bytes(), rf.snapshot)", "", 1)
 	tb.pasteIntoEditor(strings.ReplaceAll(raft, "VoteGranted", "voteGranted"))
 	tb.pressCtrlEnter()
 	tb.find("lab-test:not([hidden]) .verdict").within(labBuildTimeout).
@@ -54,11 +53,6 @@ func TestJourneyOfAStudent(t *testing.T) {
 	tb.find("lab-tests .start button.run").named("Run").click()
 	inTabs := tb.find(".in-tabs").button("Run it in tabs").within(labBuildTimeout)
 	followRoomWithoutPersistence(t, tb.clickToOpen(inTabs))
-
-	tb.front()
-	tb.pasteIntoEditor(persisting)
-	tb.find("tabraft-header").button("More").click()
-	followRoomWithPersistence(t, tb.clickToOpen(tb.find("tabraft-header").button("Run it in tabs")))
 
 	// The service's Clerk does not fail over yet, and the page shows where to go on.
 	tb.front()
@@ -117,16 +111,6 @@ func followRoomWithoutPersistence(t *testing.T, host *tab) {
 	tabs = loseAndRegainLeader(t, tabs)
 	forwardCommand(t, tabs)
 	for _, tb := range tabs {
-		tb.close()
-	}
-}
-
-// followRoomWithPersistence does the same for a Raft whose log moves with its server.
-func followRoomWithPersistence(t *testing.T, host *tab) {
-	host.front()
-	host.find(roomButton).named("Send a command").within(labBuildTimeout).click()
-	host.repeatUntilDrawn("hello")
-	for _, tb := range loseAndRegainLeader(t, openTabForEachServer(t, host)) {
 		tb.close()
 	}
 }

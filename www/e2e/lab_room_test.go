@@ -75,6 +75,7 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 	link := first.roomLink()
 	// The first tab runs all three servers.
 	first.find("section.trouble").within(labBuildTimeout).wantText("is the leader of term")
+	first.find(roomButton).wantText("Send a command") // this Raft persists its log, so the tour begins with a command
 	tabs := append([]*tab{first}, b.openAll(link, 2)...)
 	waitLabRoom(t, "", tabs...)
 	full := b.open(link)
