@@ -70,8 +70,7 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 	b := startBrowser(t, browserOptions{})
 	editor := b.open(staticFiles(t) + "lab/")
 	editor.waitBuilt("")
-	editor.writeFiles("", goFiles(t, textbook))
-	first := editor.runInTabs()
+	first := runInTabsAfterABlockedTab(t, editor)
 	link := first.roomLink()
 	// The first tab runs all three servers.
 	first.find("section.trouble").within(labBuildTimeout).wantText("is the leader of term")
@@ -161,18 +160,19 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 	testDatabaseInTabs(t, tabs)
 }
 
-func TestRoomRunsTheLatestCodeAfterABlockedTab(t *testing.T) {
-	tier.Browser(t)
-	t.Parallel()
-	editor := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
+// runInTabsAfterABlockedTab sends the starter code to a tab that the browser blocks, and then the textbook's Raft to
+// one that opens. It returns that tab, which must run the later code.
+func runInTabsAfterABlockedTab(t *testing.T, editor *tab) *tab {
 	editor.eval(`void ([window.allowed, window.open] = [window.open, () => null])`, nil)
 	editor.chooseRunInTabs()
 	waitTrue(t, editor, "the first program", labBuildTimeout, `JSON.parse(localStorage["tabraft.lab"]).inTabs`)
-	editor.replaceInFiles(`"type Raft struct {"`, "type Raft struct {\n\tanother int")
+	editor.writeFiles("", textbookWith(t, "raft.go", "type Raft struct {", "type Raft struct {\n\tlater int"))
 	editor.eval(`void (window.open = allowed)`, nil)
-	if own, err := editor.runInTabs().labRaft(); own.Variables["another"] != "0" {
+	opened := editor.runInTabs()
+	if own, err := opened.labRaft(); own.Variables["later"] != "0" {
 		t.Errorf("the room's Raft has the variables %v (%v)", own.Variables, err)
 	}
+	return opened
 }
 
 // testDatabaseInTabs writes to a student's database from several tabs, also while the leader is cut off. Then it
