@@ -40,29 +40,8 @@ func TestEveryGapOnASmallLaptop(t *testing.T) {
 	}
 }
 
-func TestGapLosesItsTickWhileItsFunctionIsBrokenOrGone(t *testing.T) {
-	tier.Browser(t)
-	t.Parallel()
-	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
-	tb.replaceInFiles(`/grant := .*/`,
-		"grant := args.Term == rf.currentTerm && (rf.votedFor == nobody || rf.votedFor == args.CandidateId)")
-	tb.replaceInFiles(`"rf.currentTerm = term\n"`, "rf.currentTerm, rf.votedFor, rf.role = term, nobody, Follower\n")
-	tb.find(".gaps").button("2").click()
-	tb.find(".controls").button("Check gap 2").click()
-	tb.find(".chapters").within(labBuildTimeout).wantText("Raft 2/9")
-	tb.replaceInFiles(`"if term <= rf.currentTerm"`, "if term < rf.currentTerm")
-	tb.find(".controls .run").click()
-	tb.find(".rows[data-state=wrong] h2").within(labBuildTimeout).wantText("Gap 2")
-	tb.waitGaps("✓ When to vote, 2 A new term")
-
-	tb.find(".gaps").button("3").click()
-	tb.fileMenu("Delete election.go")
-	tb.find(".path").wantText("lack the functions of gaps 1, 3")
-	tb.find(".chapters").wantText("Raft 0/9")
-	wantReadable(t, tb, "lab, missing gaps")
-}
-
-// A student checks the first gap before any edit, crashes in it, deletes all comments, and continues in other browsers.
+// A student checks the first gap before any edit, crashes in it, breaks given code, deletes all comments, and continues
+// in another browser.
 func TestGapsOfAStudentWhoLeavesThePath(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -80,24 +59,51 @@ func TestGapsOfAStudentWhoLeavesThePath(t *testing.T) {
 	}
 	tb.replaceInFiles(`/grant := .*/`,
 		"grant := args.Term == rf.currentTerm && (rf.votedFor == nobody || rf.votedFor == args.CandidateId)")
-	tb.replaceInFiles(`"rf.currentTerm = term\n"`, "rf.currentTerm, rf.votedFor = term, nobody\n")
+	tb.replaceInFiles(`"rf.currentTerm = term\n"`, "rf.currentTerm, rf.votedFor, rf.role = term, nobody, Follower\n")
+	loseTicks(t, tb)
+
+	tb.replaceInFiles(`", rf.role = term, nobody, Follower"`, " = term, nobody")
 	tb.replaceInFiles(`/\t\/\/ GAP .*\n(\t\/\/.*\n)*/g`, "")
 	var saved string
 	tb.eval(`lab.save()`, &saved)
 	link := tb.copyLink()
-	for _, open := range []func(*tab){
-		func(other *tab) { other.dropFile("myraft.txtar", []byte(saved)) },
-		func(other *tab) { other.leaveBy(fmt.Sprintf(`location.assign(%q)`, link)) },
-	} {
-		other := startBrowser(t, browserOptions{}).openLab(site)
-		other.eval(`void new MutationObserver(() => (window.saidChecking ||=
-			document.querySelector(".chapters").textContent.includes("Raft checking"))
-		).observe(document.querySelector(".chapters"), { subtree: true, childList: true })`, nil)
-		open(other)
-		waitTrue(t, other, "the word that the answers are being checked", loadTimeout, `window.saidChecking === true`)
-		other.find(".rows[data-state=wrong] h2").within(labBuildTimeout).wantText("Gap 2: 2 of 5 cases fail.")
-		other.waitGaps("✓ When to vote, 2 A new term, 3 Count the votes")
-		wantReadable(t, other, "lab, opened work")
-		other.browser.close()
-	}
+	tb.close()
+
+	other := startBrowser(t, browserOptions{}).openLab(site)
+	wantOpenedWorkChecked(t, other, func() { other.dropFile("myraft.txtar", []byte(saved)) })
+	other.fileMenu("the course's empty skeleton") // the page forgets which gaps the work had
+	other.waitFiles("raft.go util.go persister.go")
+	wantOpenedWorkChecked(t, other, func() { other.leaveBy(fmt.Sprintf(`location.assign(%q)`, link)) })
+}
+
+// loseTicks begins with the answers to gaps 1 and 2. It breaks the given code of one and deletes the file of the other,
+// and then restores the files.
+func loseTicks(t *testing.T, tb *tab) {
+	tb.find(".gaps").button("2").click()
+	tb.find(".controls").button("Check gap 2").click()
+	tb.find(".chapters").within(labBuildTimeout).wantText("Raft 2/9")
+	tb.eval(`void (window.solved = lab.files())`, nil)
+	tb.replaceInFiles(`"if term <= rf.currentTerm"`, "if term < rf.currentTerm")
+	tb.find(".controls .run").click()
+	tb.find(".rows[data-state=wrong] h2").within(labBuildTimeout).wantText("Gap 2")
+	tb.waitGaps("✓ When to vote, 2 A new term")
+
+	tb.find(".gaps").button("3").click()
+	tb.fileMenu("Delete election.go")
+	tb.find(".path").wantText("lack the functions of gaps 1, 3")
+	tb.find(".chapters").wantText("Raft 0/9")
+	wantReadable(t, tb, "lab, missing gaps")
+	tb.eval(`for (const { name, text } of solved) lab.write(name, text)`, nil)
+}
+
+// wantOpenedWorkChecked opens work with a right answer to gap 1 and a wrong one to gap 2.
+func wantOpenedWorkChecked(t *testing.T, tb *tab, open func()) {
+	tb.eval(`window.saidChecking = false, void new MutationObserver(() => (window.saidChecking ||=
+		document.querySelector(".chapters").textContent.includes("Raft checking"))
+	).observe(document.querySelector(".chapters"), { subtree: true, childList: true })`, nil)
+	open()
+	waitTrue(t, tb, "the word that the answers are being checked", loadTimeout, `window.saidChecking === true`)
+	tb.find(".rows[data-state=wrong] h2").within(labBuildTimeout).wantText("Gap 2: 2 of 5 cases fail.")
+	tb.waitGaps("✓ When to vote, 2 A new term, 3 Count the votes")
+	wantReadable(t, tb, "lab, opened work")
 }
