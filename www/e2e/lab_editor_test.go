@@ -141,10 +141,34 @@ func TestEditorUnderstandsGo(t *testing.T) {
 		return !/textbook|kvraft|harness/.test(Object.keys(outlines).join());
 	})()`)
 
+	typeAtAnEmptyGapOfTheDatabase(t, tb)
+
 	// A run closes the list, which would cover its results.
 	tb.edit(method + "rf.votedFor = ‸\n}")
 	tb.press("nobody")
 	tb.waitInEditor(completionList, "nobody")
 	tb.pressCtrlEnter()
 	tb.inEditor(completionList).wantCount(0)
+}
+
+// typeAtAnEmptyGapOfTheDatabase opens the database while no gap is solved, types there, and returns to the Raft.
+func typeAtAnEmptyGapOfTheDatabase(t *testing.T, tb *tab) {
+	tb.openPart("Database")
+	tb.find(".path .warning").wantText("your Raft has 9 unsolved gaps")
+	tb.find("code-editor .code").wantFocus()
+	tb.press("// typed")
+	tb.waitWord("typed")
+	tb.find(".files [aria-selected=true]").click() // unfolds the other files
+	var got struct {
+		Indented bool
+		Tabs     string
+	}
+	tb.eval(`({
+		indented: lab.files().some(({ text }) => text.includes("\n\t// typed\n")),
+		tabs: document.querySelector(".files").innerText,
+	})`, &got)
+	if !got.Indented || !contains(got.Tabs, "client.go") || contains(got.Tabs, "election.go") {
+		t.Errorf("want indented code and only the database's files, got %+v", got)
+	}
+	tb.find(".chapters").button("Raft").click()
 }

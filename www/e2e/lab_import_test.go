@@ -12,11 +12,12 @@ import (
 )
 
 // The lab copes with common habits: pressing Ctrl-S, pasting code from documents, and dropping the course's raft.go
-// onto a lab with nine gaps.
+// onto a lab with nine gaps. If an action has no effect, the lab says why.
 func TestLabHandlesCommonEditingHabits(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
+	seeWhyNothingHappens(t, tb)
 
 	tb.eval(`addEventListener("keydown", (event) => (window.lastKey = event), { capture: true })`, nil)
 	tb.pressWithControl("s")
@@ -52,6 +53,9 @@ func TestLabHandlesCommonEditingHabits(t *testing.T) {
 	tb.eval(`lab.write(mine.name, mine.text); 0`, nil)
 	tb.find(labNotice).wantCount(0)
 	tb.writeFiles("kvraft/", map[string]string{"server.go": "package kvraft // my work\n"})
+	tb.dropFile("client.go", []byte("package kvraft\n")) // a browser does not tell the folder of a single file
+	waitTrue(t, tb, "the file to be in the folder of its package", loadTimeout,
+		`lab.files().map(({ name }) => name).filter((name) => name.endsWith("client.go")).join() === "kvraft/client.go"`)
 	course := strings.NewReplacer(`"tabraft/raft/lab/labrpc"`, `"6.5840/labrpc"`, "pause()", "").Replace(string(raft))
 	var notice string
 	tb.eval(fmt.Sprintf(`(() => {
@@ -77,17 +81,23 @@ func TestLabHandlesCommonEditingHabits(t *testing.T) {
 	importBesideOldService(t, tb, course)
 }
 
-// A browser does not tell the folder of a single file.
-func TestFileThatIsOpenedAloneGoesToTheFolderOfItsPackage(t *testing.T) {
-	tier.Browser(t)
-	t.Parallel()
-	tb := startBrowser(t, browserOptions{}).openLab(startServer(t).url)
-	tb.fileMenu("the course's empty skeleton")
-	tb.waitFiles("raft.go util.go persister.go")
-	tb.writeFiles("kvraft/", map[string]string{"server.go": "package kvraft\n"})
+// seeWhyNothingHappens opens a saved file and a damaged link, and asks to run code that does not compile in tabs.
+func seeWhyNothingHappens(t *testing.T, tb *tab) {
+	var saved string
+	tb.eval(`lab.save()`, &saved)
+	tb.dropFile("myraft.txtar", []byte(saved))
+	tb.find(labNotice).wantText("no test results, so run the tests again")
 
-	tb.dropFile("client.go", []byte("package kvraft\n"))
-	tb.waitFiles("raft.go util.go persister.go kvraft/server.go kvraft/client.go")
+	link := tb.copyLink()
+	tb.leaveBy(fmt.Sprintf(`location.assign(%q)`, link[:len(link)/2]))
+	tb.find(labNotice).wantText("cannot be opened: no Raft can be read from it")
+	waitTrue(t, tb, "the address without the link", spreadTimeout, `!location.hash.includes("work=")`)
+
+	tb.eval(`lab.write("typo.go", "package raft\n\nvar _ = null\n")`, nil)
+	tb.find(".problems").within(labBuildTimeout).wantText("typo.go")
+	tb.chooseInHeader("More", "Run it in tabs")
+	tb.find(labNotice).wantText("cannot run in tabs, because it does not compile")
+	tb.eval(`lab.write("typo.go", "package raft\n")`, nil)
 }
 
 // importBesideOldService imports a checkout while the student has a service that does not fit the new Raft. The page

@@ -62,8 +62,17 @@ func TestLabInTwoTabs(t *testing.T) {
 		return document.querySelector(".notice-line").textContent.includes("Another tab has replaced your files");
 	})()`)
 
-	t.Run("a page comes back from the cache", func(t *testing.T) {
+	t.Run("the last edit of a closed tab is kept", func(t *testing.T) {
+		two.writeWord("stored")
+		// The closing tab cannot store its edit, because its reads of the database get no answer.
+		two.leaveBy(`IDBObjectStore.prototype.get = () => ({}), lab.write("word.go", "package raft // last\n"),
+			location.assign("about:blank")`)
+		one.front()
+		one.waitWord("last")
+		one.waitStored("last")
 		two.close()
+	})
+	t.Run("a page comes back from the cache", func(t *testing.T) {
 		// A browser may refuse to cache a page, so the page first gets the events of a return that does use the cache.
 		one.eval(`for (const type of ["pagehide", "pageshow"])
 				dispatchEvent(new PageTransitionEvent(type, { persisted: true }));
@@ -123,43 +132,4 @@ func TestLabInTwoTabs(t *testing.T) {
 			t.Errorf("a test was %q (%v)", verdict, err)
 		}
 	})
-}
-
-// The closing tab cannot store its edit, because its reads of the database get no answer.
-func TestLastEditOfAClosedTabIsKept(t *testing.T) {
-	tier.Browser(t)
-	t.Parallel()
-	site, b := staticFiles(t), startBrowser(t, browserOptions{})
-	other, closing := b.openLab(site), b.openLab(site)
-	closing.writeWord("first")
-	closing.leaveBy(`IDBObjectStore.prototype.get = () => ({}), lab.write("word.go", "package raft // last\n"),
-		location.assign("about:blank")`)
-	other.front()
-	other.waitWord("last")
-	other.waitStored("last")
-}
-
-func TestEditorAtAnEmptyGapOfTheDatabase(t *testing.T) {
-	tier.Browser(t)
-	t.Parallel()
-	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
-	tb.find(".chapters").button("Database").click()
-	tb.find("dialog[open]").wantText("Go to the code")
-	tb.find("dialog[open]").button("Go to the code").click()
-	tb.find(".path .warning").wantText("your Raft has 9 unsolved gaps")
-	tb.find("code-editor .code").wantFocus()
-	tb.press("// typed")
-	tb.waitWord("typed")
-	tb.find(".files [aria-selected=true]").click() // unfolds the other files
-	var got struct {
-		Indented bool
-		Tabs     string
-	}
-	tb.eval(`({
-		indented: lab.files().some(({ text }) => text.includes("\n\t// typed\n")),
-		tabs: document.querySelector(".files").innerText,
-	})`, &got)
-	if !got.Indented || !contains(got.Tabs, "client.go") || contains(got.Tabs, "election.go") {
-		t.Errorf("want indented code and only the database's files, got %+v", got)
-	}
 }

@@ -26,7 +26,8 @@ func (rf *Raft) snapshotArgs() any     { return nil }
 func (rf *Raft) sendSnapshot(int, any) {}
 `
 
-// A student drops the folder of a Raft that has no applier yet, reads the report, and returns a day later.
+// A student drops the folder of a Raft that has no applier yet, and reads the report. A day later, the student goes on
+// to an unfinished service.
 func TestLabHelpsWithAnUnfinishedRaft(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -76,12 +77,11 @@ func TestLabHelpsWithAnUnfinishedRaft(t *testing.T) {
 	tb.fileMenu("Earlier versions")
 	tb.find("dialog.versions li").nth(0).button("Restore").click()
 	waitTrue(t, tb, "yesterday's code", loadTimeout, `lab.save() === yesterday`)
+	seeEmptyMethodOfAService(t, tb)
 }
 
-func TestPageNamesAnEmptyMethodOfAService(t *testing.T) {
-	tier.Browser(t)
-	t.Parallel()
-	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
+// seeEmptyMethodOfAService completes the Raft, and tests a service whose PutAppend is not written yet.
+func seeEmptyMethodOfAService(t *testing.T, tb *tab) {
 	tb.writeRaft("", "", "")
 	const head = "PutAppend(key, value, op string) {"
 	tb.writeFiles("kvraft/", goFiles(t, "../../raft/lab/service/kvraft"), "tabraft/raft/lab/textbook", "myraft",

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -9,26 +8,6 @@ import (
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
-
-func TestLabSaysWhyNothingHappens(t *testing.T) {
-	tier.Browser(t)
-	t.Parallel()
-	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
-	var saved string
-	tb.eval(`lab.save()`, &saved)
-	tb.dropFile("myraft.txtar", []byte(saved))
-	tb.find(labNotice).wantText("no test results, so run the tests again")
-
-	link := tb.copyLink()
-	tb.leaveBy(fmt.Sprintf(`location.assign(%q)`, link[:len(link)/2]))
-	tb.find(labNotice).wantText("cannot be opened: no Raft can be read from it")
-	waitTrue(t, tb, "the address without the link", spreadTimeout, `!location.hash.includes("work=")`)
-
-	tb.eval(`lab.write("typo.go", "package raft\n\nvar _ = null\n")`, nil)
-	tb.find(".problems").within(labBuildTimeout).wantText("typo.go")
-	tb.chooseInHeader("More", "Run it in tabs")
-	tb.find(labNotice).wantText("cannot run in tabs, because it does not compile")
-}
 
 // A student starts from the skeleton, manages files and names, passes part A, breaks it, and reverts that change.
 func TestLabFromTheSkeleton(t *testing.T) {
