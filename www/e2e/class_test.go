@@ -16,7 +16,7 @@ import (
 )
 
 // During a quiz, the projector shows the time left and the number of submissions. Starting a second quiz keeps the
-// results of the first.
+// results of the first. In the second, the better of a student's two papers counts, and the teacher forgets to end it.
 func TestClassRunsTwoQuizzes(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -52,14 +52,19 @@ func TestClassRunsTwoQuizzes(t *testing.T) {
 	student.find(".class-ask").wantCount(0) // the poll must not cover the quiz
 	projector.front()
 	wantReadable(t, projector, "projector, test")
+	projector.close()
 
 	teacher.front()
 	teacher.find("main").button("End the quiz").click()
 	teacher.startQuiz()
 	teacher.find(".results").wantText("0 of 1 submitted")
+	waitRows(t, teacher, name+" Quiz")
+	handInABetterPaper(t, teacher, student, name)
 	teacher.find(".results").field("Quiz").choose("Quiz 1")
 	teacher.find(".results").wantText("1 of 1 submitted")
-	teacher.find(".results table").wantText(name)
+	if table := teacher.find(".results table").wantText(name); contains(table, "another paper") {
+		t.Errorf("the first quiz has the results of the second: %s", table)
+	}
 	wantReadable(t, teacher, "class, results")
 	var exported string
 	teacher.eval(`void (window.exported = new Promise((done) => {
@@ -73,6 +78,7 @@ func TestClassRunsTwoQuizzes(t *testing.T) {
 	teacher.view(1366, 768, "light")
 	waitTrue(t, teacher, "the results to fit a laptop", spreadTimeout,
 		`(({ scrollWidth, clientWidth }) => scrollWidth <= clientWidth)(document.querySelector(".results"))`)
+	endForgottenQuiz(teacher)
 }
 
 // A teacher and two students each use their own browser. One student scans the class's QR code, and the other types its
