@@ -79,22 +79,8 @@ func TestFirstGapInThePage(t *testing.T) {
 		t.Errorf("Figure 2 has as broken: %s", broken)
 	}
 	frameNeedsSandbox(t, tb)
-	// A test of the third gap fails because of a mistake in the first gap, so the result links to the first gap.
-	tb.eval(`(async () => {
-		const change = (old, is) => {
-			const { name, text } = lab.files().find(({ text }) => text.includes(old));
-			lab.write(name, text.replace(old, is));
-		};
-		change("rf.currentTerm = term\n", "rf.currentTerm, rf.votedFor, rf.role = term, nobody, Follower\n");
-		change("votes < 2", "votes <= len(rf.peers)/2");
-		const right = "grant := ", wrong = "grant := false && ";
-		window.right = () => change(wrong, right);
-		change(right, wrong);
-		void lab.run("ManyElections2A", 1);
-	})()`, nil)
-	tb.find("#test-ManyElections2A > .actions").within(labBuildTimeout).wantText("Go to gap 1: When to vote")
-	tb.waitGaps("1 When to vote, ✓ A new term, ✓ Count the votes")
-	tb.eval(`right(); 0`, nil)
+	tb.replaceInFiles(`"rf.currentTerm = term\n"`, "rf.currentTerm, rf.votedFor, rf.role = term, nobody, Follower\n")
+	tb.replaceInFiles(`"votes < 2"`, "votes <= len(rf.peers)/2")
 	tb.pressCtrlEnter()
 	tb.waitGaps("✓ When to vote, ✓ A new term, ✓ Count the votes, 4 Commit")
 	tb.find(".summary").wantText("3 of 3 tests passed.") // the end of a run selects a test

@@ -691,6 +691,22 @@ test("a gap that passes its cases is not blamed for a failed test", async () => 
   assert.deepEqual([model.gaps.steps()[0]!.done, model.gaps.suspect(model.runs.brokenRules[0]!)], [true, undefined]);
 });
 
+test("a later gap keeps its tick if its test fails because of a wrong gap, which gets the blame", async () => {
+  const { model } = setUp(({ rows }, program) => (rows ? caseAnswers(program) : failed("other")), undefined, help);
+  const { files, gaps, runs } = model;
+  const third = runs.find("Third")!;
+  const runWithVote = async (vote: string) => {
+    files.write("election.go", given[0]!.text.replace("false", vote));
+    await runs.run(third, 1);
+    await settle();
+    return [gaps.steps().map(({ done }) => done), gaps.blamed(third)?.number];
+  };
+  gaps.go(2);
+  files.write("leader.go", given[1]!.text.replace("commit()", "commit(yes)"));
+  assert.deepEqual(await runWithVote("yes"), [[true, true], undefined]);
+  assert.deepEqual(await runWithVote("half"), [[false, true], 1]);
+});
+
 test("all tests of the Raft can be run while a service has gaps left", () => {
   const { files, gaps, runs } = setUp().model;
   assert.equal(runs.complete, undefined);
