@@ -36,8 +36,7 @@ func init() {
 }
 `
 
-// The lab page adds a missing import, returns errors for unavailable OS features, names the line of an infinite loop,
-// and displays a passing run.
+// The lab page adds a missing import, returns errors for unavailable OS features, and displays a passing run.
 func TestLabPageHelpsWithCommonMistakes(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -62,19 +61,12 @@ func TestLabPageHelpsWithCommonMistakes(t *testing.T) {
 
 	system, err := os.ReadFile(everySystemCall)
 	must.Succeed(t, err)
-	change := `(old, is) => {
-		const { name, text } = lab.files().find(({ text }) => text.includes(old)), changed = text.replace(old, is);
-		lab.write(name, changed);
-		return name + ":" + (changed.slice(0, changed.indexOf(is)).split("\n").length + 1);
-	}`
 	// The answers are right, because a gap that fails its cases hides the panel of a test that has passed.
-	tb.eval(fmt.Sprintf(`window.change = %s;
-		lab.write("system.go", %q);
-		change("grant := false",
-			"grant := args.Term == rf.currentTerm && (rf.votedFor == nobody || rf.votedFor == args.CandidateId)");
-		change("rf.currentTerm = term\n", "rf.currentTerm, rf.votedFor, rf.role = term, nobody, Follower\n");
-		change("\tgo rf.ticker()\n", "\ttryEverything()\n\tgo rf.ticker()\n")`, change, system), nil)
-	tb.eval(fmt.Sprintf(`lab.write("order.go", %q); 0`, printsToBothStreams), nil)
+	tb.replaceInFiles(`"grant := false"`,
+		"grant := args.Term == rf.currentTerm && (rf.votedFor == nobody || rf.votedFor == args.CandidateId)")
+	tb.replaceInFiles(`"rf.currentTerm = term\n"`, "rf.currentTerm, rf.votedFor, rf.role = term, nobody, Follower\n")
+	tb.writeFiles("", map[string]string{"system.go": string(system), "order.go": printsToBothStreams})
+	tb.replaceInFiles(`"\tgo rf.ticker()\n"`, "\ttryEverything()\n\tgo rf.ticker()\n")
 	tb.setSeed(77)
 	r := tb.runLabTest("InitialElection2A")
 	output := tb.printedOutput("InitialElection2A", "lines")
@@ -102,19 +94,6 @@ func TestLabPageHelpsWithCommonMistakes(t *testing.T) {
 	tb.find("#test-InitialElection2A h3").wantText("Your Raft passes")
 	tb.press(kb.Escape)
 	insertLines(t, tb)
-
-	var looped struct{ Place, Verdict, Line string }
-	err = tb.evalWithin(labBuildTimeout, `(async () => {
-		change("\ttryEverything()\n", "");
-		const Place = change("\tfor !rf.killed() {\n", "\tfor !rf.killed() {\n\t\tfor rf.me >= 0 {\n\t\t\tfor range rf.peers {\n\t\t\t}\n\t\t}\n");
-		const { verdict, line } = await lab.run("InitialElection2A", 1);
-		return { Place, Verdict: verdict, Line: line };
-	})()`, &looped)
-	if err != nil || looped.Verdict != "failed" || !contains(looped.Line, "ticker ("+looped.Place+")") {
-		t.Errorf("an endless loop: %+v, %v", looped, err)
-	}
-	_, line, _ := strings.Cut(looped.Place, ":")
-	tb.find("#test-InitialElection2A > .actions").wantText("Go to ticker, line " + line)
 	continueWithDatabase(t, tb)
 }
 

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -119,13 +120,19 @@ func TestLabPage(t *testing.T) {
 	t.Run("prints and loops forever", func(t *testing.T) {
 		// The printed lines are long, because the page may miss the output of the last 100 ms before the infinite loop.
 		s.write("say.go", "package textbook\n\nimport \"fmt\"\n\nfunc say(i int) { fmt.Printf(\"line %0200d\\n\", i) }\n")
-		s.patch("election.go", "rf.role = Candidate\n", "rf.role = Candidate\n\tfor i := range 20_000 {\n\t\tsay(i)\n\t}\n\tfor rf.me >= 0 {\n\t}\n")
+		const head = "func (rf *Raft) ticker() {\n\tfor !rf.killed() {\n"
+		const prints = "\t\tfor i := range 20_000 {\n\t\t\tsay(i)\n\t\t}\n"
+		const loops = "\t\tfor rf.me >= 0 {\n\t\t\tfor range rf.peers {\n\t\t\t}\n\t\t}\n"
+		s.patch("election.go", head, head+prints+loops)
+		before, _, _ := strings.Cut(goFiles(t, textbook)["election.go"], head)
+		line := strconv.Itoa(strings.Count(before+head+prints, "\n") + 1) // that of the outer loop
 		at = tb.waitBuilt(at)
 		tb.showTests()
 		tb.find("section.controls").button("Run all parts").click()
 		slowest := pageDelay(tb, 3*time.Second)
 		r := tb.waitLabTest("InitialElection2A")
-		if r.State != "failed" || !contains(r.Line, " s without waiting") || !contains(r.Line, "election.go:") {
+		if r.State != "failed" || !contains(r.Line, " s without waiting") ||
+			!contains(r.Line, "ticker (election.go:"+line+")") {
 			t.Errorf("it %s: %s\n%s", r.State, r.Line, r.Report)
 		}
 		var isBrief bool
@@ -139,6 +146,8 @@ func TestLabPage(t *testing.T) {
 		}
 		tb.showTests()
 		tb.find("section.controls").wantText("2 runs in a row ended in a busy loop")
+		tb.selectTest("InitialElection2A")
+		tb.find("#test-InitialElection2A > .actions").wantText("Go to ticker, line " + line)
 	})
 	t.Run("allocates without bound", func(t *testing.T) {
 		s.patch("election.go", "rf.role = Candidate\n", "rf.role = Candidate\n\tvar hoard [][]byte\n\tfor rf.me >= 0 {\n\t\thoard = append(hoard, make([]byte, 16<<20))\n\t}\n\t_ = hoard\n")
