@@ -34,7 +34,8 @@ func findAndFixARace(t *testing.T, tb anyTab, p *pageAPI, whileShown func()) {
 	wantRaceNote(t, tb, "No data race was seen in one more run of InitialElection, ReElection")
 }
 
-// A student debugs a failure, learns of a race too, fixes both, and repeats the seed.
+// A student debugs a failure, learns of a race too, fixes both, and repeats the seed. The new code cannot be checked
+// for races.
 func findARaceBesideAFailure(t *testing.T, tb *tab) {
 	const test = "#test-InitialElection2A"
 	tb.writeRaft("election.go", "rf.becomeLeaderWith(*votes)", "go func() { _ = rf.currentTerm }()")
@@ -47,11 +48,13 @@ func findARaceBesideAFailure(t *testing.T, tb *tab) {
 	tb.find(raceNote + " p").wantCount(0) // they are folded
 	wantReadable(t, tb, "a data race beside a failure")
 
-	tb.writeRaft("", "", "")
+	tb.writeRaft("log.go", "package textbook\n", "package textbook\n\nimport \"unsafe\"\n\nvar _ unsafe.Pointer\n")
 	tb.find(test).button("Debug this run").click()
 	tb.find(test).button("Run again").click()
 	tb.find(test + " .verdict").within(labBuildTimeout).wantText("one pass does not show a fix")
 	wantRaceNote(t, tb, "before your last change")
+	tb.runPart("A")
+	wantRaceNote(t, tb, "Not checked for data races, because log.go:5 uses package unsafe.")
 }
 
 func TestPageFindsDataRaces(t *testing.T) {
@@ -70,10 +73,6 @@ func TestPageFindsDataRaces(t *testing.T) {
 		wantRaceNote(t, tb, "Put rf.mu.Lock() and rf.mu.Unlock() around")
 	})
 	findARaceBesideAFailure(t, tb)
-
-	tb.writeRaft("log.go", "package textbook\n", "package textbook\n\nimport \"unsafe\"\n\nvar _ unsafe.Pointer\n")
-	tb.runPart("A")
-	wantRaceNote(t, tb, "Not checked for data races, because log.go:5 uses package unsafe.")
 }
 
 func TestFirefoxFindsDataRaces(t *testing.T) {
