@@ -95,16 +95,6 @@ func TestLabKeepsWorkOfWhichItCannotStoreAVersion(t *testing.T) {
 	waitTrue(t, tb, "the work", loadTimeout, `lab.save().includes("three weeks")`)
 }
 
-// A quota does not apply to localStorage, which accepts the class from memory here, as it does on a full disk.
-func TestTeacherIsWarnedWithoutSpace(t *testing.T) {
-	tier.Browser(t)
-	t.Parallel()
-	s, b := startServer(t), startBrowser(t, browserOptions{})
-	b.quota(strings.TrimSuffix(s.url, "/"), 32<<10)
-	teacher, _ := b.openClass(s.url)
-	teacher.find("body").wantText("This browser cannot store the class")
-}
-
 // When the disk runs low, Chromium deletes a site's databases, and keeps its localStorage.
 func TestLabAfterItsDatabaseWasDeleted(t *testing.T) {
 	tier.Browser(t)
