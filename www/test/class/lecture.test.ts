@@ -10,6 +10,7 @@ import { identify, joinClass } from "../../src/class/student/enrollment";
 import { maxQuizzes } from "../../src/class/model/facts";
 import { isStuck, statusText } from "../../src/class/model/help";
 import { destinationOf } from "../../src/class/model/member";
+import { protocol } from "../../src/class/model/protocol";
 import { emptyClass, identities, Lecture, OwnTab, type StudentTab, TeacherTab } from "./simulation/lecture";
 import { addClass, deleteClass, readClass, storedClass, writeClass } from "../../src/class/teacher/storage";
 
@@ -336,7 +337,7 @@ for (const [what, stale] of Object.entries({
     const report = async (given: (number | null)[], done: boolean) => {
       await lecture.wait(1000);
       const result = { ...resultOf({ ...ann.paper!, given, done }), at: undefined, paper: undefined };
-      ann.send({ told: { exam: [ann.run(Date.now), JSON.stringify(result)] }, papers: {} });
+      ann.send({ protocol, told: { exam: [ann.run(Date.now), JSON.stringify(result)] }, papers: {} });
       lecture.deliverAll();
       return teacher.marks;
     };

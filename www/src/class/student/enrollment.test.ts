@@ -4,6 +4,7 @@ import { beforeEach, test } from "node:test";
 import { remember, remembered } from "../../platform/web-storage";
 import { freshStart, noteCodeChecksum, noteQuizResult, noteLab, noteLesson, progress } from "../../ui/progress";
 import type { Member } from "../model/member";
+import { protocol } from "../model/protocol";
 import { codeOf, keysOf, readKey } from "../net/crypto";
 import { arrivalIn, identify, joinClass, leaveClass, memberOf } from "./enrollment";
 import { unownedWork } from "./ownership";
@@ -47,7 +48,7 @@ beforeEach(() => {
 });
 
 test("joining again without having left asks who it is, and either answer follows the class again", () => {
-  const go = { said: { go: [Date.now(), "gap 1"] }, at: Date.now(), got: "" };
+  const go = { protocol, said: { go: [Date.now(), "gap 1"] }, at: Date.now(), got: "" };
   const destination = () => {
     const member = memberOf(code);
     member.receive(go);
@@ -247,7 +248,7 @@ for (const [change, steps] of Object.entries(changesOfUser)) {
     wantNoEffect(
       () => steps.forEach((step) => step()),
       () => {
-        tab.receive({ said: {}, at: Date.now(), got: "" });
+        tab.receive({ protocol, said: {}, at: Date.now(), got: "" });
         tab.recordProgress({ "lesson 2": "done" });
       },
       () => [arrivalIn(code), memberOf(code).membership],
