@@ -14,31 +14,27 @@ func (tb *tab) chooseFor(server int, item string) {
 	tb.eval(`stage.step(0)`, nil)
 }
 
-// stepUntil presses "Next event" until a condition for stageHas holds.
+// stepUntil takes steps until a condition for stageHas holds. A script takes them, because the page would animate each
+// click on "Next event".
 func (tb *tab) stepUntil(t *testing.T, condition string) {
 	t.Helper()
-	for range 200 {
-		var holds bool
-		tb.eval(fmt.Sprintf(`stage.step(0).then(() => ((s) => %s)(stage.state()))`, condition), &holds)
-		if holds {
-			return
-		}
-		tb.button("Next event").click()
+	var holds bool
+	tb.eval(fmt.Sprintf(`(async (holds) => {
+		await stage.step(0);
+		for (let steps = 0; steps < 200 && !holds(stage.state()); steps++) await stage.step();
+		return holds(stage.state());
+	})((s) => %s)`, condition), &holds)
+	if !holds {
+		t.Fatalf("%s never holds", condition)
 	}
-	t.Fatalf("%s never holds", condition)
 }
 
-// With clicks alone, a learner builds Figure 8 without its rule, sees safety break, and sends the link.
+// With the menus and single steps, a learner builds Figure 8 without its rule, sees safety break, and sends the link.
 func TestPlayground(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	url, b := startServer(t).url+"learn/", startBrowser(t, browserOptions{})
-	tb := b.open(url + "#15")
-	tb.find(".which").wantText("Lesson 15")
-	tb.eval(`stage.speed = 2`, nil)
-	playLesson(t, tb, "the last lesson", "true")
-	tb.eval(`stage.speed = 0.05`, nil)
-	tb.find(".end .next").click()
+	tb := b.open(url + "#play")
 	tb.find(".which").wantText("Playground")
 	stageHas(t, tb, "five running servers", `s.servers.length === 5 && `+stageLeads)
 	tb.button("Pause").click()
@@ -49,6 +45,10 @@ func TestPlayground(t *testing.T) {
 		tb.chooseFor(server, "Cut off")
 	}
 	tb.chooseFor(1, "Write x=1")
+	var written float64
+	tb.eval(`stage.now().at`, &written)
+	tb.button("Next event").click()
+	stageHas(t, tb, "a step", fmt.Sprint("!stage.playing && s.at > ", written))
 	tb.stepUntil(t, `s.messages.every((m) => m.from !== 1) && s.servers[1].log.length === 3`)
 	tb.chooseFor(1, "Stop")
 	tb.button("Reconnect all").click()

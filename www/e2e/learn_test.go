@@ -14,13 +14,13 @@ import (
 
 const traceRows = ".trace [role=option]"
 
-// A reader on a phone does the first lesson, steps back and forward, and shares a link to the current moment.
+// A reader on a phone does the first lesson, and then uses the page's other controls. www/test/learn checks that
+// rewinds, links and reloads keep the state.
 func TestLearnPage(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	s := startServer(t)
-	b := startBrowser(t, browserOptions{})
-	tb := b.open(s.url + "learn/")
+	tb := startBrowser(t, browserOptions{}).open(s.url + "learn/")
 	tb.view(390, 664, "light") // a phone's screen without the browser's bars
 	stageHas(t, tb, "a first leader", stageLeads)
 	tb.find(".choices").button("The server with the lowest ID").click()
@@ -30,32 +30,11 @@ func TestLearnPage(t *testing.T) {
 		"cluster-ring .name, cluster-ring .standing, .said, .tasks .primary, .why, .goals [data-next]")
 	tb.view(windowWidth, windowHeight, "light")
 
-	t.Run("back and on again is the same", func(t *testing.T) {
+	t.Run("the space bar pauses", func(t *testing.T) {
 		tb.press(" ")
 		stageHas(t, tb, "a pause", `!stage.playing`)
-		tb.eval(`stage.step(-1)`, nil) // steps back to the previous event
-		now := tb.stageState()
-		tb.eval(`stage.step(-12)`, nil)
-		if tb.stageState() == now {
-			t.Fatal("12 steps back change nothing")
-		}
-		tb.eval(`stage.step(12)`, nil)
-		if again := tb.stageState(); again != now {
-			t.Errorf("it was\n%s\nand is\n%s", now, again)
-		}
-	})
-	t.Run("a link opens the same moment", func(t *testing.T) {
-		tb.eval(`stage.step(-7)`, nil)
-		var link string
-		tb.eval(`stage.link()`, &link)
-		friend := b.open(s.url + "learn/" + link)
-		friend.find(".which").wantText("Lesson 1") // this text appears when the whole link is loaded
-		if is, was := friend.stageState(), tb.stageState(); is != was {
-			t.Errorf("the friend sees\n%s\ninstead of\n%s", is, was)
-		}
 	})
 	t.Run("keys open a server's menu and act", func(t *testing.T) {
-		tb.front()
 		var up bool
 		tb.eval(`stage.state().servers[0].up`, &up)
 		tb.press("0")
@@ -138,13 +117,6 @@ func TestLearnPage(t *testing.T) {
 			t.Errorf("it was\n%s\nand is\n%s", was, is)
 		}
 	})
-	t.Run("a pause outlasts a reload", func(t *testing.T) {
-		tb.eval(`stage.lesson(3).then(() => stage.pause())`, nil)
-		was := tb.stageState()
-		tb.reload()
-		tb.find(".which").wantText("Lesson 3")
-		stageHas(t, tb, "the pause", fmt.Sprintf(`!stage.playing && JSON.stringify(s) === %q`, was))
-	})
 	t.Run("a damaged link opens the first lesson, and says so", func(t *testing.T) {
 		// The sentence gives way to the next after a few seconds, so the page keeps all of them.
 		tb.eval(`((line) => {
@@ -169,7 +141,8 @@ func TestLearnPage(t *testing.T) {
 	})
 }
 
-// A reload shows the same moment of the same history, with its notes and the goals that were reached.
+// A reload shows the same moment of the same history, with its notes and the goals that were reached. These two cases
+// depend on the address and the progress that the page stores. www/test/learn has the others.
 func TestReloadKeepsTheScenario(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -182,10 +155,6 @@ func TestReloadKeepsTheScenario(t *testing.T) {
 		await stage.run("new 1 2 3 timeout=150ms seed=7\nplay 1s\ncrash 1\nplay 1s");
 		await stage.step(-3);
 		await stage.run("cut 2")`,
-		`await stage.step(-2)`,
-		`await stage.open("story=figure8"); await stage.step(5)`,
-		`stage.seek(Infinity); await stage.run("play 100ms")`,
-		`await stage.lesson(1); await stage.run("cut 2")`,
 		// The second experiment of this lesson starts over, so its history lacks the first goal.
 		`await stage.lesson(11);
 		await stage.run("restart 3\ntick 2\nplay 100ms");
@@ -214,8 +183,8 @@ const hasOneNextStep = `(() => {
 	return buttons[0].getBoundingClientRect().bottom <= innerHeight || "below the window";
 })()`
 
-// Every lesson opens by its position, by its id, from a gap, from the picker, by "Next lesson" and by a shared link. At
-// each step it shows one picture and one primary button, which is in a phone's window and leads to its end. Before the
+// Each lesson opens by "Next lesson", and in one other way; www/test/learn tries every address of every lesson. At each
+// step a lesson shows one picture and one primary button, which is in a phone's window and leads to its end. Before the
 // first step, the question and its answers are in that window, and in that of a small laptop.
 func TestEveryLessonOpensAndPlays(t *testing.T) {
 	tier.Browser(t)
@@ -226,13 +195,15 @@ func TestEveryLessonOpensAndPlays(t *testing.T) {
 	tb.eval(`window.navigations = 0, navigation.addEventListener("currententrychange", () => navigations++)`, nil)
 	var ids []int
 	tb.eval(`stage.speed = 2, stage.numbers`, &ids)
+	waitTrue(t, tb, "the picker to link to each position", spreadTimeout, `stage.numbers.every(
+		(_, i) => document.querySelectorAll(".lessons a")[i].hash === "#" + (i + 1))`)
 	for i, id := range ids {
 		title := fmt.Sprintf("Lesson %d of", i+1)
 		tb.find(".which").wantText(title)
 		var shared string
 		tb.eval(`stage.link()`, &shared)
 		goTo := func(hash string) { tb.eval(fmt.Sprintf("void (location.hash = %q)", hash), nil) }
-		for _, open := range []func(){
+		ways := []func(){
 			func() { goTo(shared) },
 			func() { goTo(fmt.Sprintf("lesson=%d", id)) },
 			func() { goTo(fmt.Sprintf("lesson=%d&gap=1", id)) },
@@ -240,12 +211,11 @@ func TestEveryLessonOpensAndPlays(t *testing.T) {
 				tb.find(".lessons summary").nth(0).click()
 				tb.find(".lessons a").nth(i).click()
 			},
-		} {
-			goTo("s=")
-			tb.find(".which").wantText("A scenario")
-			open()
-			tb.find(".which").wantText(title)
 		}
+		goTo("s=")
+		tb.find(".which").wantText("A scenario")
+		ways[i%len(ways)]()
+		tb.find(".which").wantText(title)
 		tb.view(1366, 657, "light")
 		wantWhole(t, tb, ".tasks legend, .choices button, .tasks .primary, .say p")
 		tb.find(".tasks .primary").wantText("Skip the question")
@@ -254,12 +224,13 @@ func TestEveryLessonOpensAndPlays(t *testing.T) {
 		playLesson(t, tb, title, hasOneNextStep)
 		waitTrue(t, tb, "no tick for the skipped question", spreadTimeout,
 			`getComputedStyle(document.querySelector(".choices [data-right]"), "::before").content === '"→"'`)
-		if i+1 < len(ids) {
-			tb.find(".end .next").click()
-		}
+		tb.find(".end .next").click()
 	}
-	// Chromium ignores a page's navigations after 200 in 10 s, so with more this test would fail on a fast machine.
-	waitTrue(t, tb, "fewer than 200 navigations", time.Second, `navigations < 200 || navigations`)
+	tb.find(".which").wantText("Playground")
+	stageHas(t, tb, "five running servers", `s.servers.length === 5 && `+stageLeads)
+	// Chromium ignores a page's navigations after 200 in 10 s, so the page may only replace an id by a position.
+	// The test itself navigates three times for each lesson.
+	waitTrue(t, tb, "no needless navigation", time.Second, fmt.Sprintf(`navigations <= %d || navigations`, 4*len(ids)))
 }
 
 // A learner leaves the path of a lesson.
