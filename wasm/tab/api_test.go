@@ -51,11 +51,16 @@ func isList(v any) bool {
 
 func TestFailedState(t *testing.T) {
 	room := client.RandomRoom()
+	_, key, _ := strings.Cut(room.Fragment(), "&key=")
+	endless := strings.Repeat("a", 5000)
 	for fragment, contains := range map[string]string{
-		"#nothing":                        "it should end in #room=NAME&key=KEY",
-		"#room=" + room.Name:              "has no key",
-		"#room=" + room.Name + "&key=abc": "copy the whole invite link again",
-		"#room=N,,M&key=abc":              "use 1 to 64 characters",
+		"#key=" + key: "names no room",
+		"#room=" + room.Name + "&key=" + key[:20]: "the key in the link is damaged",
+		"#room=" + endless + "&key=" + key:        "the room's name is not allowed",
+		"#nothing":                                "it should end in #room=NAME&key=KEY",
+		"#room=" + room.Name:                      "has no key",
+		"#room=" + room.Name + "&key=abc":         "copy the whole invite link again",
+		"#room=N,,M&key=abc":                      "use 1 to 64 characters",
 	} {
 		_, err := client.ParseFragment(fragment)
 		s := FailedState(client.Room{}, err)

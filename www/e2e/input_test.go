@@ -8,7 +8,7 @@ import (
 )
 
 // If the link's key is damaged, truncated or missing, or the browser lacks a required feature, the page says what is
-// wrong. It does not open an empty room or disturb other tabs.
+// wrong. It does not open an empty room or disturb other tabs. TestFailedState of wasm/tab has more damaged links.
 func TestPageSaysWhyItCannotStart(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -26,11 +26,7 @@ func TestPageSaysWhyItCannotStart(t *testing.T) {
 		lacks                 openOptions
 	}{
 		{name: "one letter wrong", fragment: "#room=" + room + "&key=" + other + key[1:], words: "key"},
-		{name: "cut short", fragment: "#room=" + room + "&key=" + key[:20], words: "key"},
-		{name: "no key", fragment: "#room=" + room, words: "key"},
-		{name: "no room", fragment: "#key=" + key, words: "room"},
 		{name: "bad name", fragment: "#room=Ä%20/&key=" + key, words: "room"},
-		{name: "endless", fragment: "#room=" + strings.Repeat("a", 5000) + "&key=" + key, words: "room"},
 		{name: "no WebAssembly", words: "WebAssembly", lacks: openOptions{inject: "delete window.WebAssembly"}},
 		{name: "no IndexedDB", words: "IndexedDB", lacks: openOptions{inject: noIndexedDB("return undefined")}},
 		{name: "IndexedDB forbidden", words: "IndexedDB",
