@@ -131,12 +131,7 @@ func TestQuestionToContinueEndsWhenTheRoomWorks(t *testing.T) {
 }
 
 // A double click replaces the link once, whether the room answers before its second click or after it.
-func TestNewLinkIsMadeOnce(t *testing.T) {
-	tier.Browser(t)
-	t.Parallel()
-	r := startRoom(t, browserOptions{})
-	tb := r.openTabs(1)[0]
-	tb.button("Show this tab's log").click()
+func newLinkIsMadeOnce(t *testing.T, _ *room, tb *tab) {
 	tb.find("tabraft-room").button("Invite").click()
 	invite := tb.find("tabraft-invite dialog[open]")
 	wantRotations := func(n int) {
@@ -174,4 +169,5 @@ func TestNewLinkIsMadeOnce(t *testing.T) {
 	tb.secondClickAt(at)
 	wantRotations(2)
 	look(t, tb, "renewed")
+	invite.button("Close").click()
 }

@@ -27,10 +27,25 @@ func TestOneTab(t *testing.T) {
 		{"content policy", contentPolicy},
 		{"keyboard", keyboard},
 		{"back-forward cache", backForwardCache},
+		{"a new link is made once", newLinkIsMadeOnce},
+		{"the only server offers only what has an effect", onlyServerOffersOnlyWhatHasAnEffect},
 		{"commands of an ended program are rejected", endedProgram},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.test(t, r, tb) })
 	}
+}
+
+func onlyServerOffersOnlyWhatHasAnEffect(_ *testing.T, _ *room, tb *tab) {
+	tb.press("/cut " + tb.state().Name + kb.Enter)
+	tb.find(answers).wantText("has no others to be cut off from")
+
+	openTeachingTools(tb)
+	tb.find("tabraft-teaching li :disabled").wantCount(2) // no offer of a partition, or of the leader's timeout
+	tb.find("tabraft-teaching").button("Close").click()
+
+	tb.find(`tabraft-ring .server[data-role="leader"] .disc`).click()
+	tb.find("tabraft-details").button("Snapshot").click()
+	tb.find("tabraft-details button:disabled").wantText("Snapshot") // no offer of a second one of the same entries
 }
 
 // The content security policy forbids inline scripts and connections to other servers.

@@ -51,7 +51,7 @@ func TestWebKitTour(t *testing.T) {
 	takeTour(t, &c)
 }
 
-func TestTourTellsACrashFromAClosedTab(t *testing.T) {
+func TestTourAndDetailsFollowAnotherServer(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
@@ -59,6 +59,25 @@ func TestTourTellsACrashFromAClosedTab(t *testing.T) {
 	first.find("body.up tabraft-welcome").wantText("Open another tab")
 	second := first.clickToOpen(first.find("tabraft-welcome button.primary"))
 	r.waitCluster(2, first, second)
+	detailsDropWhatIsNoLongerTrue(t, r, first, second)
+	tourTellsACrashFromAClosedTab(t, first, second)
+}
+
+func detailsDropWhatIsNoLongerTrue(t *testing.T, r *room, first, second *tab) {
+	first.front()
+	first.eval("tabraft.isolate(true)", nil)
+	waitState(t, "no leader", leadTimeout, func(s State) bool { return s.Leader == "" }, first, second)
+	first.find(fmt.Sprintf(`tabraft-ring .server[aria-label*=%q] .disc`, second.state().Name)).click()
+	first.find("tabraft-details").button("Make leader").click()
+	refusal := first.find("tabraft-details [role=alert]:not(:empty)")
+	refusal.wantCount(1)
+	first.eval("tabraft.isolate(false)", nil)
+	r.waitCluster(2, first, second)
+	refusal.wantCount(0)
+	first.find("tabraft-details").button("Close").click()
+}
+
+func tourTellsACrashFromAClosedTab(t *testing.T, first, second *tab) {
 	name := second.state().Name
 	wantReopenButtons := func(count int) {
 		t.Helper()
@@ -81,40 +100,6 @@ func TestTourTellsACrashFromAClosedTab(t *testing.T) {
 			t.Errorf("%s speaks of a crash after the tab was closed: %s", part, text)
 		}
 	}
-}
-
-func TestDetailsDropWhatIsNoLongerTrue(t *testing.T) {
-	tier.Browser(t)
-	t.Parallel()
-	r := startRoom(t, browserOptions{})
-	tabs := r.openTabs(2)
-	tabs[0].front()
-	tabs[0].eval("tabraft.isolate(true)", nil)
-	waitState(t, "no leader", leadTimeout, func(s State) bool { return s.Leader == "" }, tabs...)
-	tabs[0].find(fmt.Sprintf(`tabraft-ring .server[aria-label*=%q] .disc`, tabs[1].state().Name)).click()
-	tabs[0].find("tabraft-details").button("Make leader").click()
-	refusal := tabs[0].find("tabraft-details [role=alert]:not(:empty)")
-	refusal.wantCount(1)
-	tabs[0].eval("tabraft.isolate(false)", nil)
-	r.waitCluster(2, tabs...)
-	refusal.wantCount(0)
-}
-
-func TestOnlyServerOffersOnlyWhatHasAnEffect(t *testing.T) {
-	tier.Browser(t)
-	t.Parallel()
-	tb := startRoom(t, browserOptions{}).openTabs(1)[0]
-	tb.front()
-	tb.press("/cut " + tb.state().Name + kb.Enter)
-	tb.find(answers).wantText("has no others to be cut off from")
-
-	openTeachingTools(tb)
-	tb.find("tabraft-teaching li :disabled").wantCount(2) // no offer of a partition, or of the leader's timeout
-	tb.find("tabraft-teaching").button("Close").click()
-
-	tb.find(`tabraft-ring .server[data-role="leader"] .disc`).click()
-	tb.find("tabraft-details").button("Snapshot").click()
-	tb.find("tabraft-details button:disabled").wantText("Snapshot") // no offer of a second one of the same entries
 }
 
 func TestCutOffLeaderShowsWhatIsPendingUntilItStops(t *testing.T) {
