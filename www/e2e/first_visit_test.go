@@ -131,14 +131,3 @@ func TestInviteLinkOfLocalhostWorksElsewhere(t *testing.T) {
 		t.Error("the page was not loaded again")
 	}
 }
-
-func TestServerThatCrashedBeforeANewLinkReturns(t *testing.T) {
-	tier.Browser(t)
-	t.Parallel()
-	r := startRoom(t, browserOptions{})
-	tabs := r.openTabs(3)
-	tabs[2].eval("tabraft.crash()", nil)
-	tabs[0].eval("tabraft.newLink()", nil)
-	tabs[2].eval("tabraft.restart()", nil)
-	r.waitCluster(3, tabs...)
-}

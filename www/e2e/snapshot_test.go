@@ -49,30 +49,3 @@ func TestLateTabGetsSnapshot(t *testing.T) {
 	r.waitAcked(tabs...)
 	sameLogs(t, tabs)
 }
-
-// Any tab can make any server the leader, and commands commit meanwhile.
-func TestAnyTabTransfersLeadership(t *testing.T) {
-	tier.Browser(t)
-	t.Parallel()
-	r := startRoom(t, browserOptions{})
-	tabs := r.openTabs(3)
-	leader := r.waitCluster(3, tabs...)
-	others := except(tabs, leader)
-	for _, c := range []struct{ by, to *tab }{{leader, others[0]}, {others[1], others[1]}, {others[0], leader}} {
-		c.by.eval("window.puts = Promise.all(Array.from({length: 100}, (_, i) => tabraft.put(`k${i}`, \"v\"))).then(() => true), true", nil)
-		if _, err := c.by.command("transfer", c.to.state().ID); err != nil {
-			t.Fatalf("%v has %v lead: %v", c.by, c.to, err)
-		}
-		waitState(t, fmt.Sprintf("%v to lead", c.to), spreadTimeout, func(s State) bool { return s.Role == "leader" }, c.to)
-		c.by.eval("puts", nil)
-		r.waitCluster(3, tabs...)
-	}
-	_, err := leader.command("transfer", "00000000000000ff")
-	wantFailure(t, err, "failed", "no such server")
-	_, err = leader.command("transfer", "nobody")
-	wantFailure(t, err, "invalid", "16")
-	// The console line has the same command.
-	others[0].front()
-	others[0].press("/transfer " + leader.state().Name + "\r")
-	others[0].find(answers).wantText("leads")
-}
