@@ -89,32 +89,6 @@ func TestExamples(t *testing.T) {
 	frames.nth(1).find("li").wantText("milk")
 }
 
-// Two pages add items in turn. The second one's link also names a program, which must not be used.
-func TestToDoListKeepsItsOrder(t *testing.T) {
-	tier.Browser(t)
-	t.Parallel()
-	b := startBrowser(t, browserOptions{})
-	first := b.open(startServer(t).url + "examples/todo.html")
-	first.find("[role=status]").wantText("copies are here")
-	var link string
-	first.eval("location.href", &link)
-	tabs, want := []*tab{first, b.open(link + "&program=missing.wasm")}, ""
-	tabs[1].find("[role=status]").wantText("copies are here")
-	shows := func(tb *tab) {
-		t.Helper()
-		waitTrue(t, tb, "the list "+want, loadTimeout,
-			fmt.Sprintf(`[...document.querySelectorAll("li span")].map((e) => e.textContent).join("") === %q`, want))
-	}
-	for i, author := range []int{1, 1, 0, 1} {
-		want += fmt.Sprint(i)
-		addToDo(tabs[author], fmt.Sprint(i))
-		shows(tabs[0])
-		shows(tabs[1])
-	}
-	tabs[1].reload()
-	shows(tabs[1])
-}
-
 // The creator of an example's room can write again at the plain address. The game's creator needs a new room for that.
 func TestGuestsDoNotLockCreatorsOutOfExamples(t *testing.T) {
 	tier.Browser(t)

@@ -106,23 +106,32 @@ func TestStaticSiteBelowAPath(t *testing.T) {
 	}
 }
 
-// shareTodoList opens www/examples/todo.html in two tabs, which add items to one list and check one off. Then it closes
-// both tabs, and opens the list again in a new tab.
+// shareTodoList opens www/examples/todo.html in two tabs, which add items to one list in turn, and check one off. The
+// second tab's link also names a program, which must not be used. Then it closes both tabs, and opens the list again in
+// a new tab.
 func shareTodoList(t *testing.T, b *browser, site string) {
 	t.Helper()
 	first := b.open(site + "todo.html")
 	first.find("[role=status]").wantText("copies are here")
 	var link string
 	first.eval("location.href", &link)
-	second := b.open(link)
+	second := b.open(link + "&program=missing.wasm")
 	second.find("[role=status]").wantText("copies are here")
-	for i, tb := range []*tab{first, second} {
-		addToDo(tb, fmt.Sprintf("thing <%d>", i))
+	list := ""
+	wantItems := func(tb *tab) {
+		t.Helper()
+		waitTrue(t, tb, "the list "+list, loadTimeout,
+			fmt.Sprintf(`[...document.querySelectorAll("li span")].map((e) => e.textContent).join("") === %q`, list))
 	}
-	for _, tb := range []*tab{first, second} {
-		tb.find("ul").wantText("thing <0>")
-		tb.find("ul").wantText("thing <1>")
+	for i, author := range []*tab{second, second, first, second} {
+		item := fmt.Sprintf("thing <%d>", i)
+		addToDo(author, item)
+		list += item
+		wantItems(first)
+		wantItems(second)
 	}
+	second.reload()
+	wantItems(second)
 	second.field("thing <0>").click()
 	first.find(":checked").named("thing <0>").wantCount(1)
 	second.close()
@@ -130,7 +139,7 @@ func shareTodoList(t *testing.T, b *browser, site string) {
 
 	// A single page that is opened later still has the list, and can add to it.
 	back := b.open(site + "todo.html")
-	back.find("ul").wantText("thing <1>")
+	wantItems(back)
 	addToDo(back, "alone")
 	back.find("ul").wantText("alone")
 	back.close()
