@@ -180,7 +180,10 @@ func TestSearchOfTheManual(t *testing.T) {
 		"how do I install":              "operate/install/",
 		"what is a learner":             "glossary/#learner",
 	} {
-		tb.field("Search the manual").fill(query)
+		// The query is pasted, because the page searches the whole manual after each key.
+		tb.field("Search the manual").click()
+		tb.pressWithControl("a")
+		tb.eval(fmt.Sprintf(`document.execCommand("insertText", false, %q)`, query), nil)
 		waitTrue(t, tb, fmt.Sprintf("%q to find %s", query, place), spreadTimeout, fmt.Sprintf(`(() => {
 			const first = [...document.querySelectorAll("#search-results a")].slice(0, 3).map(({ href }) => href);
 			return first.some((address) => address.includes(%q)) || first.join(" ");
