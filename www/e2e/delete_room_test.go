@@ -23,24 +23,31 @@ const logoutPage = `import { deleteRoom, join } from "tabraft"
 		return [...files, ...databases]
 	}`
 
-func TestLogoutInAllTabsErasesTheRoom(t *testing.T) {
+func TestDeletionErasesAllLogs(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	page := pageWith(t, func() string { return logoutPage })
 	for backend, options := range map[string]browserOptions{"files": {}, "IndexedDB": withIndexedDB} {
 		t.Run(backend, func(t *testing.T) {
-			b, c := startBrowser(t, options), newCluster[*tab](t)
-			c.transport = byBroadcast
+			b, page := startBrowser(t, options), pageWith(t, func() string { return logoutPage })
 			tabs := b.openAll(page, 3)
-			c.put(c.waitCluster(3, tabs...), "note", "private")
-			tabs[0].eval("logOut()", nil)
-			for _, tb := range tabs { // on a busy computer, another tab may still be leaving
-				waitTrue(t, tb, "the deletion", gatherTimeout,
-					`["deleted", "taken"].includes(window.outcome) || outcome`)
+			logoutInAllTabsErasesTheRoom(t, tabs)
+			for _, tb := range tabs {
+				tb.close()
 			}
-			waitTrue(t, tabs[0], "no log", spreadTimeout, "logs().then((all) => all.length === 0 || all)")
+			orphansOfEarlierReleasesAreErased(t, waitWritable(t, b.open(page)))
 		})
 	}
+}
+
+func logoutInAllTabsErasesTheRoom(t *testing.T, tabs []*tab) {
+	c := newCluster[*tab](t)
+	c.transport = byBroadcast
+	c.put(c.waitCluster(3, tabs...), "note", "private")
+	tabs[0].eval("logOut()", nil)
+	for _, tb := range tabs { // on a busy computer, another tab may still be leaving
+		waitTrue(t, tb, "the deletion", gatherTimeout, `["deleted", "taken"].includes(window.outcome) || outcome`)
+	}
+	waitTrue(t, tabs[0], "no log", spreadTimeout, "logs().then((all) => all.length === 0 || all)")
 }
 
 // leaveOrphans stores a file and a database without a server, as an interrupted deletion did in earlier releases. It
@@ -58,33 +65,25 @@ const leaveOrphans = `(async () => {
 	})
 })()`
 
-func TestOrphansOfEarlierReleasesAreErased(t *testing.T) {
-	tier.Browser(t)
-	t.Parallel()
-	page := pageWith(t, func() string { return logoutPage })
-	for backend, options := range map[string]browserOptions{"files": {}, "IndexedDB": withIndexedDB} {
-		t.Run(backend, func(t *testing.T) {
-			tb := waitWritable(t, startBrowser(t, options).open(page))
-			tb.must("put", "note", "kept")
-			server := tb.state().ID
-			wantOnlyOrphansGone := func(after string) {
-				t.Helper()
-				waitTrue(t, tb, "no orphan after "+after, gatherTimeout, fmt.Sprintf(`window.logs?.().then((all) =>
-					all.filter((name) => !name.includes(%q)).sort().join() === "00000000000000cc-a,notes" || all)`,
-					server))
-			}
-			tb.eval(leaveOrphans, nil)
-			tb.reload()
-			wantOnlyOrphansGone("join()")
-			tb.reload()
-			if got := waitWritable(t, tb).get("note").value(); got != "kept" {
-				t.Errorf("the room has %s", got)
-			}
-			tb.eval(leaveOrphans, nil)
-			tb.eval("logOut()", nil)
-			wantOnlyOrphansGone("deleteRoom()")
-		})
+func orphansOfEarlierReleasesAreErased(t *testing.T, tb *tab) {
+	tb.must("put", "note", "kept")
+	server := tb.state().ID
+	wantOnlyOrphansGone := func(after string) {
+		t.Helper()
+		waitTrue(t, tb, "no orphan after "+after, gatherTimeout, fmt.Sprintf(`window.logs?.().then((all) =>
+			all.filter((name) => !name.includes(%q)).sort().join() === "00000000000000cc-a,notes" || all)`,
+			server))
 	}
+	tb.eval(leaveOrphans, nil)
+	tb.reload()
+	wantOnlyOrphansGone("join()")
+	tb.reload()
+	if got := waitWritable(t, tb).get("note").value(); got != "kept" {
+		t.Errorf("the room has %s", got)
+	}
+	tb.eval(leaveOrphans, nil)
+	tb.eval("logOut()", nil)
+	wantOnlyOrphansGone("deleteRoom()")
 }
 
 // The tab ends at each step of the deletion, and the next one finishes it.

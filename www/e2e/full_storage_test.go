@@ -150,39 +150,6 @@ func TestLabAfterItsDatabaseWasDeleted(t *testing.T) {
 	tb.find(loss).wantText("There was no room for a second copy")
 }
 
-// A page that thaws can get the result of a read whose transaction the browser has aborted since.
-func TestAbortedTransactionLeavesTheSpareCopy(t *testing.T) {
-	tier.Browser(t)
-	t.Parallel()
-	tb := startBrowser(t, browserOptions{}).openLab(startServer(t).url)
-	tb.writeWord("three weeks")
-	tb.eval(`((get) => {
-		IDBObjectStore.prototype.get = function (key) {
-			const request = get.call(this, key), abort = () => this.transaction.abort();
-			const isSave = key === "now" && this.transaction.mode === "readwrite";
-			if (isSave && aborts-- > 0) queueMicrotask(() => request.addEventListener("success", abort));
-			return request;
-		};
-		[window.aborts, window.hasWarned] = [1, false];
-		new MutationObserver(() => (hasWarned ||= document.body.textContent.includes("cannot store your work")))
-			.observe(document.body, { subtree: true, childList: true });
-	})(IDBObjectStore.prototype.get)`, nil)
-	tb.writeWord("three weeks and a day")
-	var hasWarned bool
-	tb.eval("hasWarned", &hasWarned)
-	if hasWarned {
-		t.Error("one aborted transaction counts as a failure of the storage")
-	}
-
-	tb.eval(`(aborts = Infinity), lab.write("stale.go", "package raft")`, nil)
-	tb.find("body").wantText("cannot store your work")
-	var spare string
-	tb.eval(`localStorage["tabraft.spare-copy"]`, &spare)
-	if !contains(spare, "three weeks") || contains(spare, "stale.go") {
-		t.Errorf("the spare copy is %.200s", spare)
-	}
-}
-
 // Chromium freezes hidden tabs to save energy. A transaction that such a tab holds would block all other tabs.
 func TestFrozenLabLetsAnotherTabSave(t *testing.T) {
 	tier.Browser(t)
@@ -227,6 +194,38 @@ func TestFrozenLabLetsAnotherTabSave(t *testing.T) {
 		if begun > 0 {
 			t.Fatalf("the frozen tab began %d transactions", begun)
 		}
+	}
+	tb.close()
+	abortedTransactionLeavesTheSpareCopy(t, frozen)
+}
+
+// A page that thaws can get the result of a read whose transaction the browser has aborted since.
+func abortedTransactionLeavesTheSpareCopy(t *testing.T, tb *tab) {
+	tb.writeWord("three weeks")
+	tb.eval(`((get) => {
+		IDBObjectStore.prototype.get = function (key) {
+			const request = get.call(this, key), abort = () => this.transaction.abort();
+			const isSave = key === "now" && this.transaction.mode === "readwrite";
+			if (isSave && aborts-- > 0) queueMicrotask(() => request.addEventListener("success", abort));
+			return request;
+		};
+		[window.aborts, window.hasWarned] = [1, false];
+		new MutationObserver(() => (hasWarned ||= document.body.textContent.includes("cannot store your work")))
+			.observe(document.body, { subtree: true, childList: true });
+	})(IDBObjectStore.prototype.get)`, nil)
+	tb.writeWord("three weeks and a day")
+	var hasWarned bool
+	tb.eval("hasWarned", &hasWarned)
+	if hasWarned {
+		t.Error("one aborted transaction counts as a failure of the storage")
+	}
+
+	tb.eval(`(aborts = Infinity), lab.write("stale.go", "package raft")`, nil)
+	tb.find("body").wantText("cannot store your work")
+	var spare string
+	tb.eval(`localStorage["tabraft.spare-copy"]`, &spare)
+	if !contains(spare, "three weeks") || contains(spare, "stale.go") {
+		t.Errorf("the spare copy is %.200s", spare)
 	}
 }
 
