@@ -20,6 +20,9 @@ import (
 	"tabraft/raft/testkit/must"
 )
 
+// fastBrowserFiles have the tests that need only the first page, which is all that the fast tier builds.
+var fastBrowserFiles = []string{"smoke_test.go", "size_test.go"}
+
 // A test that belongs to no tier never runs, so it could break unnoticed.
 func TestEveryTestHasATier(t *testing.T) {
 	repository := os.DirFS("../..")
@@ -110,8 +113,8 @@ func whyUntiered(repository fs.FS, x test, f *ast.FuncDecl) (problem string) {
 		return "the " + x.tier + " tier is not run in the module " + x.module
 	case !native && !js:
 		return "no tier compiles " + x.file
-	case x.module == browserModule && x.tier == "fast" && path.Base(x.file) != "smoke_test.go":
-		return "only the smoke test is in the fast tier: declare tier.Browser or tier.Nightly"
+	case x.module == browserModule && x.tier == "fast" && !slices.Contains(fastBrowserFiles, path.Base(x.file)):
+		return "only the smoke test and that of sizes are in the fast tier: declare tier.Browser or tier.Nightly"
 	}
 	ast.Inspect(f.Body, func(n ast.Node) bool {
 		switch n := n.(type) {
