@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"tabraft/raft"
 	"tabraft/raft/node"
 )
 
@@ -54,6 +55,9 @@ func (s *Server) awaitFirstSnapshot() {
 	if st := s.Status(); isInMemory(s.machine) && st.SnapshotIndex == 0 && st.SnapshotErr == nil {
 		ctx, cancel := context.WithTimeout(context.Background(), firstSnapshotTimeout)
 		defer cancel()
+		if st.Leader != raft.None {
+			_ = s.ViewContext(ctx, func() {}) // a follower may have stored entries, and applied none yet
+		}
 		_, _ = s.Snapshot(ctx) // it fails at once if nothing was applied, or if the server has stopped
 	}
 }
