@@ -34,6 +34,10 @@ func rollBackInPlace(t *testing.T, dir, old string) {
 func powerCut(t *testing.T, fault func(t *testing.T, dir, old string)) []*member {
 	t.Helper()
 	all := startMembers(t, 3)
+	// The log must end with an entry, because a fault that cuts its snapshot is damage, which no server accepts.
+	_, err := all[1].Snapshot(t.Context())
+	must.Succeed(t, err)
+	all[1].write("green")
 	stop(all[2], all[1])
 	old := t.TempDir()
 	must.Succeed(t, os.CopyFS(old, os.DirFS(all[1].cfg.Dir)))
