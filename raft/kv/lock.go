@@ -26,6 +26,11 @@ import (
 
 const lockPrefix = Hidden + "lock/"
 
+// MaxLockName is the longest name of a lock, in bytes. The rest of MaxKey is reserved for the prefix and the ticket.
+const MaxLockName = 960
+
+var errLockNameTooLarge = fmt.Errorf("the name is too long, at most %d bytes", MaxLockName)
+
 // LockKey returns the key with which a client waits for a lock, and then holds it. ticket must be unique for each
 // attempt. name and ticket must not contain a NUL character.
 func LockKey(name, ticket string) string { return lockPrefix + name + "\x00" + ticket }
@@ -39,12 +44,11 @@ func (m *Map) LockQueue(name string) []Owned { return m.Owned(LockKey(name, ""))
 
 // CheckLock returns an error if there can be no lock of this name.
 func CheckLock(name string) error {
-	const ticket = 64 // bytes reserved for the ticket
 	switch {
 	case name == "":
 		return fmt.Errorf("kv: %w", ErrEmptyKey)
 	case strings.Contains(name, "\x00"):
 		return fmt.Errorf("kv: the name of a lock: %w", ErrMalformed)
 	}
-	return checkText("name of a lock", name, MaxKey-ticket, ErrKeyTooLarge)
+	return checkText("name of a lock", name, MaxLockName, errLockNameTooLarge)
 }

@@ -157,3 +157,11 @@ func TestLockHasOneHolder(t *testing.T) {
 		}
 	}
 }
+
+func TestLimitOfALockNameIsTheOneThatItsErrorStates(t *testing.T) {
+	name := strings.Repeat("x", MaxLockName)
+	must.Succeed(t, CheckLock(name))
+	if err := CheckLock(name + "x"); err == nil || !strings.Contains(err.Error(), fmt.Sprint("at most ", len(name))) {
+		t.Errorf("one more byte: %v", err)
+	}
+}
