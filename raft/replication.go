@@ -357,10 +357,7 @@ func (c *Core) advanceCommit() {
 		if id == c.cfg.ID {
 			return c.saves.durableIndex
 		}
-		if p := c.peer(id); p != nil {
-			return p.match
-		}
-		return 0
+		return c.MatchIndex(id)
 	})
 	if n > c.commitIndex && c.log.term(n) == c.currentTerm {
 		c.commitTo(n)

@@ -97,6 +97,14 @@ func (c *Core) View() View {
 	}
 }
 
+// MatchIndex returns a leader's matchIndex for another server, or 0 if it does not replicate to that server.
+func (c *Core) MatchIndex(id ID) uint64 {
+	if p := c.peer(id); p != nil {
+		return p.match
+	}
+	return 0
+}
+
 // Status returns a copy of the server's state. Only the slices of its Configuration are shared.
 func (c *Core) Status() Status {
 	s := Status{

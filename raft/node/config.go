@@ -64,9 +64,13 @@ type Config struct {
 	Voters int
 	// Devices, if it is set and does not return nil, makes the quorum dynamic. It returns the servers that may vote,
 	// grouped by the device on which they run, with the preferred device first. As the leader, this server gives one
-	// vote each to an odd number of the devices that answer, and makes all other members learners. With one voter, a
-	// write is acknowledged when only that server has it. The event loop calls Devices, so it must not block.
+	// vote each to an odd number of the devices that answer, and makes all other members learners. The event loop
+	// calls Devices, so it must not block.
 	Devices func() [][]raft.ID
+	// OnOtherDevices, if set, returns a new slice with the servers that run on other devices than this one. If none of
+	// them votes, an answer waits until one has stored the command: see second_copy.go. The event loop calls
+	// OnOtherDevices, so it must not block.
+	OnOtherDevices func() []raft.ID
 	// AlwaysOn, if set, returns the members that are meant to run all the time, in a cluster whose other members come
 	// and go. With a fixed quorum, they vote in preference to the others. The event loop calls AlwaysOn, so it must
 	// not block.

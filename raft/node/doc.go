@@ -15,6 +15,7 @@
 //
 //	propose.go     proposals at any server; internal/proposal has the forwarding, retries and timeouts
 //	session.go     client sessions, which make retries idempotent
+//	second_copy.go  answers that wait for another device, if one device has all votes
 //	read.go        linearizable reads at any server, by internal/readindex
 //	snapshot.go    log compaction
 //	join.go        joining; remove.go is leaving, and internal/membership the policy for learners and voters

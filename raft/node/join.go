@@ -109,6 +109,9 @@ func (n *Node) changeMembers(now time.Duration) bool {
 	if n.cfg.Devices != nil {
 		known.Devices = n.cfg.Devices()
 	}
+	if n.cfg.OnOtherDevices != nil {
+		n.findOtherDevices(now)
+	}
 	if n.cfg.AlwaysOn != nil {
 		known.AlwaysOn = n.cfg.AlwaysOn()
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"tabraft/raft"
@@ -46,6 +47,7 @@ type snapshots struct {
 	// that snapshot until sharedUntil: see withhold.go.
 	isCurrent   bool
 	sharedUntil time.Duration
+	arriving    arrivingSnapshot
 }
 
 // snapshotSave identifies an unfinished save that contains a snapshot: the save's number and the snapshot's last index.
@@ -99,8 +101,8 @@ func (n *Node) restored(index uint64, size int) {
 	s := &n.snapshots
 	n.applied, s.index, s.size, s.err = index, max(s.index, index), size, nil
 	s.isCurrent = false
-	n.proposals.Restored(index)
-	n.forwarded.Restored(index)
+	n.proposals.Retry(index) // this server cannot know whether the snapshot has the commands that it had appended
+	n.forwarded.Retry(index)
 	n.emit(Event{Kind: EventRestored, Index: index, Size: size})
 }
 
@@ -169,4 +171,29 @@ func (s *snapshots) fail(err error) {
 		w.done(0, err)
 	}
 	s.waiting = nil
+}
+
+// arrivingSnapshot is the progress of a snapshot from the leader.
+type arrivingSnapshot struct {
+	index, end uint64       // the snapshot's last index, and the end of its furthest chunk so far
+	movedAt    atomic.Int64 // see Node.SnapshotArrivedAt
+}
+
+// noteSnapshotChunk keeps commands and reads from timing out while a snapshot arrives, without which none can finish.
+// A repeated chunk is no progress.
+func (n *Node) noteSnapshotChunk(now time.Duration, m *raft.Message) {
+	if m.Type != raft.InstallSnapshot || len(m.Chunk.Data) == 0 {
+		return
+	}
+	a, end := &n.snapshots.arriving, m.Chunk.Offset+uint64(len(m.Chunk.Data))
+	if m.LogIndex == a.index && end <= a.end {
+		return
+	}
+	a.index, a.end, n.progressAt = m.LogIndex, end, now
+	a.movedAt.Store(int64(now))
+}
+
+// SnapshotArrivedAt returns when a new part of a leader's snapshot last arrived, or 0. Unlike Status, it never waits.
+func (n *Node) SnapshotArrivedAt() time.Duration {
+	return time.Duration(n.snapshots.arriving.movedAt.Load())
 }

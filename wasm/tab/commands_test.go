@@ -382,3 +382,20 @@ func TestBacklogOfResultsIsOverloadAndPasses(t *testing.T) {
 		}
 	})
 }
+
+// Writes of all kinds to one key are sent without waiting for each other's results.
+func TestMixedWritesToOneKeyShareRoundTrips(t *testing.T) {
+	t.Parallel()
+	withHostAndGuest(t, view.QuorumHost, func(t *testing.T, _, guest *device) {
+		s, began := guest.servers()[0], time.Now()
+		for i := range 5 {
+			for _, c := range everyWrite("toggled", "old", fmt.Sprint(i)) {
+				s.Do(c, func(Result, *node.Failure) {})
+			}
+		}
+		guest.write()
+		if took := time.Since(began); took > 4*roundTrip {
+			t.Errorf("a write after %d others takes %v", 5*writeKinds, took)
+		}
+	})
+}

@@ -13,8 +13,8 @@ import (
 // command waits for two things:
 //
 //   - an upgrade of the cluster, if it needs a newer version: see upgrade.go;
-//   - the results of earlier commands of another kind on the same keys. A read bypasses the log, and the page's
-//     ephemeral keys follow the results of its writes, so either would otherwise be out of order.
+//   - the results of earlier commands of another kind on the same keys. A read bypasses the log, and so does the read
+//     before an ephemeral key is restored, so either would otherwise be out of order.
 //
 // All other commands are pipelined, and the node keeps their order: see raft/node/internal/proposal.
 
@@ -28,7 +28,8 @@ type commandQueue struct {
 	mu       sync.Mutex
 	waiting  []*queuedCommand
 	inFlight map[string]keyUse
-	draining bool // a goroutine is in drain, or is waiting for an upgrade on its behalf
+	started  uint64 // the number of commands that have left the queue for the node
+	draining bool   // a goroutine is in drain, or is waiting for an upgrade on its behalf
 	// progressAt is when a command last succeeded while others were waiting.
 	progressAt time.Duration
 }
@@ -38,17 +39,37 @@ type queuedCommand struct {
 	done func(Result, *node.Failure)
 	// since is when the command began to wait. It is 0 if it has not waited, because reading the clock is slow.
 	since time.Duration
-	// restores is set if the command restores an ephemeral key, which is a kind of its own: see presence.go.
+	// restores is set if the command restores an ephemeral key: see presence.go.
 	restores *kv.Write
 	// reads has the keys of Server.GetAll, whose command is a get without a key.
 	reads []string
 }
 
+// A commandKind is a set of commands that can be in flight on one key together.
+type commandKind uint8
+
+const (
+	reading commandKind = iota
+	writing
+	restoring
+)
+
+func (c *queuedCommand) kind() commandKind {
+	switch {
+	case c.restores != nil:
+		return restoring
+	case c.Op == kv.Get:
+		return reading
+	}
+	return writing
+}
+
 // keyUse counts the commands in flight on one key, which are all of one kind.
 type keyUse struct {
-	op       kv.Op
-	restores bool
-	count    int
+	kind  commandKind
+	count int
+	// lastWrite is the number of the latest write that has succeeded while any were in flight.
+	lastWrite uint64
 }
 
 // keys yields the keys that the command reads or writes.
@@ -96,7 +117,7 @@ func (q *commandQueue) drain() {
 	}
 	for q.draining = true; len(q.waiting) > 0; {
 		c := q.waiting[0]
-		if c.since > 0 && q.inc.s.slowClock.Now()-max(c.since, q.progressAt) >= node.ProposeTimeout {
+		if c.since > 0 && q.hasTimedOut(c) {
 			q.failFirst(nodeFailure(node.ErrNoLeader))
 			continue
 		}
@@ -118,6 +139,12 @@ func (q *commandQueue) drain() {
 	q.draining = false
 }
 
+// hasTimedOut reports whether nothing has brought a waiting command closer to its result for too long.
+func (q *commandQueue) hasTimedOut(c *queuedCommand) bool {
+	since := max(c.since, q.progressAt, q.inc.node.SnapshotArrivedAt())
+	return q.inc.s.slowClock.Now()-since >= node.ProposeTimeout
+}
+
 func (q *commandQueue) awaitUpgrade(version uint8, since time.Duration) {
 	err := q.inc.upgrade(version, since)
 	q.mu.Lock()
@@ -132,7 +159,7 @@ func (q *commandQueue) awaitUpgrade(version uint8, since time.Duration) {
 // conflicts reports whether a command of another kind is in flight on one of c's keys.
 func (q *commandQueue) conflicts(c *queuedCommand) bool {
 	for key := range c.keys {
-		if use := q.inFlight[key]; use.count > 0 && (use.op != c.Op || use.restores != (c.restores != nil)) {
+		if use := q.inFlight[key]; use.count > 0 && use.kind != c.kind() {
 			return true
 		}
 	}
@@ -142,8 +169,8 @@ func (q *commandQueue) conflicts(c *queuedCommand) bool {
 // count adds a command to inFlight, or subtracts it.
 func (q *commandQueue) count(c *queuedCommand, sign int) {
 	for key := range c.keys {
-		if n := q.inFlight[key].count + sign; n > 0 {
-			q.inFlight[key] = keyUse{c.Op, c.restores != nil, n}
+		if use := q.inFlight[key]; use.count+sign > 0 {
+			q.inFlight[key] = keyUse{c.kind(), use.count + sign, use.lastWrite}
 		} else {
 			delete(q.inFlight, key)
 		}
@@ -166,9 +193,14 @@ func (q *commandQueue) failFirst(err *node.Failure) {
 func (q *commandQueue) startFirst() {
 	c := q.pop()
 	q.count(c, +1)
+	q.started++
+	number := q.started
 	q.mu.Unlock()
 	defer q.mu.Lock()
 	done := func(r Result, err *node.Failure) {
+		if err == nil && c.Op != kv.Get && r.Index > 0 {
+			q.inc.s.presence.track(&c.Command, r.Index, func(key string) bool { return q.isLatestWrite(key, number) })
+		}
 		q.mu.Lock()
 		q.count(c, -1)
 		othersWait := len(q.waiting) > 0
@@ -186,4 +218,15 @@ func (q *commandQueue) startFirst() {
 	} else {
 		q.inc.execute(c.Command, done)
 	}
+}
+
+// isLatestWrite records that the write with this number has succeeded, and reports whether no later write of the key
+// has. Writes take effect in order, but the result of one that was sent again may come after those of later ones.
+func (q *commandQueue) isLatestWrite(key string, number uint64) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	use := q.inFlight[key]
+	use.lastWrite = max(use.lastWrite, number)
+	q.inFlight[key] = use
+	return use.lastWrite == number
 }

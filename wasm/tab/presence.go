@@ -53,18 +53,22 @@ func (q *presence) set(key string, held *HeldKey) {
 	}
 }
 
-// track records a write that has succeeded at the given log index.
-func (q *presence) track(c *kv.Command, index uint64) {
+// track records a write that has succeeded at the given log index, for those keys of which it is the page's latest.
+func (q *presence) track(c *kv.Command, index uint64, isLatest func(key string) bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if c.Op != kv.Update {
-		q.set(c.Key, nil)
+		if isLatest(c.Key) {
+			q.set(c.Key, nil)
+		}
 		return
 	}
 	for _, w := range c.Batch.Writes {
-		if w.Owned {
+		switch {
+		case !isLatest(w.Key):
+		case w.Owned:
 			q.set(w.Key, &HeldKey{w.Value, c.Owner, index})
-		} else {
+		default:
 			q.set(w.Key, nil)
 		}
 	}

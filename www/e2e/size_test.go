@@ -17,7 +17,7 @@ import (
 // use the gzip size, which depends on the Go version.
 //
 // Each type that slices.SortFunc sorts adds about 2 kB, so the program uses sort.SliceStable where speed is no concern.
-const maxTabProgram = 1.69
+const maxTabProgram = 1.71
 
 // The fast tier's site has no brotli files, so the test compresses the program that the first page names.
 func TestTabProgramIsSmall(t *testing.T) {

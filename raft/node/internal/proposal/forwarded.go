@@ -128,9 +128,16 @@ func (f *Forwarded) Applied(self raft.ID, e *raft.Entry, result []byte, executed
 	}
 }
 
-// Restored is called when a snapshot has replaced the entries up to index. This server cannot know whether the snapshot
-// contains the commands that it had appended there, so it tells their servers to send them again.
-func (f *Forwarded) Restored(index uint64) {
+// Sender returns the server that waits for the entry at index, or None.
+func (f *Forwarded) Sender(index uint64) raft.ID {
+	if w := f.waiters.Get(index); w != nil {
+		return w.peer
+	}
+	return raft.None
+}
+
+// Retry tells the servers to send the commands up to index again, because Applied will not be called for them.
+func (f *Forwarded) Retry(index uint64) {
 	for w := range f.waiters.RemoveUpTo(index) {
 		f.count(w, -1)
 		f.reply(w.peer, wire.ProposalReply{Request: w.request, Code: wire.CodeUncertain})
