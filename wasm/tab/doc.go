@@ -21,7 +21,7 @@
 //	commands.go, order.go,
 //	codes.go, upgrade.go                       key-value commands
 //	ephemeral.go, presence.go,
-//	lock.go, fence.go                          ephemeral keys and locks
+//	lock.go, lease.go, fence.go                ephemeral keys and locks
 //	present.go                                 what a new member gets
 //	store.go, store_js.go, store_native.go     persistent state; migrate_v2.go reads old directories
 //	open_js.go, extras.go, memory_js.go        starting servers in a page
@@ -30,7 +30,7 @@
 //	forced_storage.go                          administration: membership, key rotation, disaster recovery
 //	history.go, conflict.go, choose.go,
 //	read_history.go, rotations.go              a room with several histories
-//	quorum.go                                  a dynamic quorum: devices, the host, and graceful departure
+//	quorum.go, resign.go                       a dynamic quorum: devices, the host, and graceful departure
 //	peers.go                                   a fixed quorum with always-on peers
 //	quiet.go                                   fewer messages in a room that nobody sees or uses
 //	grace.go                                   no unplanned elections in the browser tests

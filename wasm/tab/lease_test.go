@@ -23,3 +23,52 @@ func TestLockIsReleasedWhenItsLeaseIsNotRenewed(t *testing.T) {
 		}
 	})
 }
+
+// lead asks for a lock as lead() does, and renews its lease until it ends.
+func (s *testServer) lead() *Lock {
+	l := s.lock("job")
+	l.Lease()
+	go func() {
+		for s.Renew(l.Key()) {
+		}
+	}()
+	return l
+}
+
+func TestHiddenLeaderGivesWayToAVisiblePage(t *testing.T) {
+	ofThree(t, func(t *testing.T, w *world, all []*testServer) {
+		all[1].SetHidden(true)
+		first, hidden, visible := all[0].lead(), all[1].lead(), all[2].lead()
+		defer time.Sleep(renewEvery)
+		defer visible.Unlock()
+		for range 3 {
+			all[0].SetHidden(true)
+			time.Sleep(giveWayAfter - 2*renewEvery)
+			all[0].SetHidden(false)
+			time.Sleep(2 * renewEvery)
+		}
+		if isClosed(first.lost) {
+			t.Fatal("a look at another tab has ended the job")
+		}
+		all[0].SetHidden(true)
+		w.closed("the visible page leads", visible.Held(), giveWayAfter+3*renewEvery)
+		if isClosed(hidden.Held()) {
+			t.Error("another hidden page has led meanwhile")
+		}
+	})
+}
+
+func TestHiddenLeaderStaysWhileAllOthersAreHidden(t *testing.T) {
+	ofThree(t, func(t *testing.T, w *world, all []*testServer) {
+		all[0].SetHidden(true)
+		all[1].SetHidden(true) // the third page is visible, but does not want the job
+		first, second := all[0].lead(), all[1].lead()
+		time.Sleep(4 * giveWayAfter)
+		if isClosed(first.lost) {
+			t.Error("the job has moved to another hidden page")
+		}
+		second.Unlock()
+		first.Unlock()
+		time.Sleep(renewEvery)
+	})
+}

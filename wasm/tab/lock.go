@@ -20,17 +20,18 @@ import (
 // Lock is a server's request for a distributed lock: an entry in the lock's FIFO queue, which is kept in the key-value
 // store.
 type Lock struct {
-	inc *incarnation
-	key string
+	inc  *incarnation
+	name string
+	key  string
 	// held is closed when this server acquires the lock. lost is closed when it loses the lock or its queue entry.
 	held, lost chan struct{}
 	// behind is closed when another entry has been found ahead of this one.
 	behind   chan struct{}
 	fence    uint64
-	base     uint64      // the part of fence that is no log index: see fence.go
-	isLost   bool        // lost is closed
-	isBehind bool        // behind is closed
-	lease    *time.Timer // releases the lock unless the lease is renewed; nil without a lease
+	base     uint64 // the part of fence that is no log index: see fence.go
+	isLost   bool   // lost is closed
+	isBehind bool   // behind is closed
+	lease    *lease // nil without a lease
 }
 
 // Lock requests a lock. It waits until the queue entry is committed, not until the lock is held.
@@ -57,7 +58,7 @@ func (s *Server) LockFunc(name string, done func(*Lock, *node.Failure)) {
 		return
 	}
 	ticket := inc.ephemeral.self + strconv.FormatUint(inc.tickets.Add(1), 16)
-	l := &Lock{inc: inc, key: kv.LockKey(name, ticket), held: make(chan struct{}),
+	l := &Lock{inc: inc, name: name, key: kv.LockKey(name, ticket), held: make(chan struct{}),
 		lost: make(chan struct{}), behind: make(chan struct{})}
 	l.enqueue(false, done)
 }
@@ -80,35 +81,6 @@ func (l *Lock) enqueue(isRetry bool, done func(*Lock, *node.Failure)) {
 			done(nil, err)
 		}
 	})
-}
-
-// A lease releases a lock whose page is blocked, by a dialog or an endless loop, while its server keeps running.
-const (
-	// leaseTime is how long the page may be blocked.
-	leaseTime = 10 * time.Second
-	// renewEvery is how often the page renews the lease.
-	renewEvery = 2 * time.Second
-)
-
-// Lease makes l expire unless Server.Renew is called for it continually. Call Lease before passing l.Key to another
-// goroutine or to the page.
-func (l *Lock) Lease() { l.lease = time.AfterFunc(renewEvery+leaseTime, l.Unlock) }
-
-// Renew extends the lease of the lock with the given key. It blocks until the next renewal is due, so that the page
-// needs no timer, which browsers throttle in hidden tabs. It returns false once the lock is lost or released.
-func (s *Server) Renew(key string) bool {
-	l := s.findLock(key)
-	if l == nil || l.lease == nil {
-		return false
-	}
-	l.lease.Reset(renewEvery + leaseTime)
-	select {
-	case <-l.lost:
-		l.lease.Stop()
-		return false
-	case <-time.After(renewEvery):
-		return true
-	}
 }
 
 // Held returns a channel that is closed when l is first in this server's copy of the queue. That copy may be stale, so
