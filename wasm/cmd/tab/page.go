@@ -25,6 +25,7 @@ type page struct {
 	isExtra   bool
 	watches   watches
 	midRound  bool        // the last message ended in the middle of a round (see watch.go); used only by run
+	results   heldResults // used only by run
 	encoded   []byte      // the last message; used only by run
 	throttled atomic.Bool // set when key changes are sent, and cleared changesGap later
 
@@ -121,7 +122,7 @@ func (p *page) run() {
 			roles, p.roles = p.roles, nil
 		}
 		p.mu.Unlock()
-		out.Map = p.changes(update || out.Answers != nil || out.Events != nil)
+		p.addChanges(&out, update)
 		if update && !urgent && out.Events == nil {
 			p.send(out)
 			out = batch{}
@@ -135,16 +136,26 @@ func (p *page) run() {
 	}
 }
 
-// changes returns the changes of watched keys for the next message, or nil. It returns changes at most once per
-// changesGap, unless the argument is true, which means that a message is being sent anyway.
-func (p *page) changes(anyway bool) *changes {
-	if !anyway && !p.midRound && p.throttled.Load() {
-		return nil
+// addChanges adds the changes of watched keys to a message, and moves the results of commands behind their changes.
+func (p *page) addChanges(out *batch, update bool) {
+	continues := p.midRound
+	isSentAnyway := update || out.Answers != nil || out.Events != nil || len(p.results.all) > 0
+	if !isSentAnyway && !continues && p.throttled.Load() { // at most one message per changesGap has only changes
+		return
 	}
+	out.Map = p.changes(out.Answers)
+	out.Answers = p.results.pass(out.Answers, continues, p.midRound)
+}
+
+// changes returns the changes of watched keys for a message with these answers, or nil.
+func (p *page) changes(answers []answer) *changes {
 	var values *kv.Map
-	// Wait until the server has caught up, because until then the room's keys would seem absent.
-	if p.server != nil && p.watches.needMap() && p.server.HasState() {
-		values = p.server.Map()
+	// Wait until the server has caught up, because until then the room's keys would seem absent. A command's result
+	// proves that too, also while another server is being admitted.
+	if p.server != nil && p.watches.needMap() {
+		if p.server.HasState() || p.watches.hasAppliedAny(answers) || p.watches.hasAppliedAny(p.results.all) {
+			values = p.server.Map()
+		}
 	}
 	part := p.watches.next(values)
 	if part != nil && (part.More || p.midRound) { // send the next part, or the changes made during a long round

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"slices"
 	"strings"
 	"sync"
 
@@ -109,6 +110,13 @@ func (ws *watches) needMap() bool {
 	return false
 }
 
+// hasAppliedAny reports whether one of the answers is the result of a command whose entry the watches have seen.
+func (ws *watches) hasAppliedAny(answers []answer) bool {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	return slices.ContainsFunc(answers, func(a answer) bool { return a.Index > 0 && a.Index <= ws.applied })
+}
+
 // next returns the changes for the next message, or nil. If values is nil, watches that need all their keys keep
 // waiting.
 func (ws *watches) next(values *kv.Map) *changes {
@@ -160,4 +168,34 @@ func (ws *watches) beginRound(values *kv.Map) {
 		w.changed, w.shown = map[string]*string{}, ws.applied
 		ws.unsent = append(ws.unsent, c)
 	}
+}
+
+// heldResults are results of commands that wait for a round of several messages. A page's watches must have a write
+// when its call resolves.
+type heldResults struct {
+	all     []answer
+	inRound int // how many of them came before the current round began, which therefore has their writes
+}
+
+// pass returns the answers for a message. continues is set if the message continues a round, and isUnfinished if the
+// round goes on after it.
+func (h *heldResults) pass(answers []answer, continues, isUnfinished bool) (due []answer) {
+	if !continues && !isUnfinished && len(h.all) == 0 {
+		return answers
+	}
+	for _, a := range answers {
+		if a.Index > 0 {
+			h.all = append(h.all, a)
+		} else {
+			due = append(due, a)
+		}
+	}
+	if !continues {
+		h.inRound = len(h.all)
+	}
+	if !isUnfinished {
+		due = append(due, h.all[:h.inRound]...)
+		h.all, h.inRound = slices.Delete(h.all, 0, h.inRound), 0
+	}
+	return due
 }

@@ -3,12 +3,16 @@
 package main
 
 import (
+	"fmt"
 	"maps"
+	"math/rand/v2"
+	"strconv"
 	"strings"
 	"testing"
 
 	"tabraft/raft/kv"
 	"tabraft/raft/testkit/must"
+	"tabraft/wasm/tab"
 )
 
 // watchedMap is a map that sends its changes to watches, as in a server.
@@ -121,4 +125,46 @@ func TestWatchShowsNoOldValuesDuringLogReplay(t *testing.T) {
 	m.write("2", "a")
 	m.write("3", "a")
 	m.expect(map[uint64]map[string]string{1: {"a": "3"}}, nil)
+}
+
+// A page makes a write at each message, while other writes cause rounds of one to three messages.
+func TestResultNeverOvertakesItsChanges(t *testing.T) {
+	m, p := newWatchedMap(t), newPage(nil)
+	p.watches.byID[1] = &watch{changed: map[string]*string{}}
+	write := func(key, value string) {
+		m.write(value, key)
+		p.watches.recordWrites(m.index, m.keys, m.values)
+	}
+	random := rand.New(rand.NewPCG(1, 1))
+	var received, shown uint64 // the last index that the page has got, and that its watch has got in a whole round
+	const writes = 40
+	answered := 0
+	for i := range writes + 10 {
+		var out batch
+		if i < writes {
+			for j := range random.IntN(3) * random.IntN(4) {
+				write(fmt.Sprint("large ", j), strings.Repeat("x", kv.MaxValue))
+			}
+			write("own", fmt.Sprint(m.index+1))
+			out.Answers = []answer{{Result: tab.Result{Index: m.index}}}
+		}
+		p.addChanges(&out, true)
+		if out.Map != nil {
+			if value := out.Map.Of[0].Values["own"]; value != nil {
+				received, _ = strconv.ParseUint(*value, 10, 64)
+			}
+			if !out.Map.More {
+				shown = received
+			}
+		}
+		for _, a := range out.Answers {
+			answered++
+			if a.Index > shown {
+				t.Fatalf("the write of entry %d resolves while the watch shows entry %d", a.Index, shown)
+			}
+		}
+	}
+	if answered != writes {
+		t.Errorf("%d of %d writes were answered", answered, writes)
+	}
 }
