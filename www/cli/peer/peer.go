@@ -348,6 +348,15 @@ func runServer(ctx context.Context, o peerOptions, logger *slog.Logger, stdout i
 	return nil, err
 }
 
+const noVote = `this peer has no vote, because the room's quorum is "host". It keeps a copy, but the room pauses ` +
+	`while its host is away. To let peers vote, pass quorum: "fixed" to join() in the browser that created the room, ` +
+	`or -quorum fixed to the peer that did`
+
+// lacksVote reports whether the room's rule keeps this server from ever voting.
+func lacksVote(s view.State) bool {
+	return s.Voting.Quorum == view.QuorumHost && s.Voting.Host != s.Device
+}
+
 // printStateChanges prints a line whenever the role, the term or the number of servers changes, until ctx is done or
 // the server stops. The error says why it stopped.
 func (o *peerOptions) printStateChanges(ctx context.Context, server *tab.Server, changed <-chan struct{},
@@ -368,6 +377,9 @@ func (o *peerOptions) printStateChanges(ctx context.Context, server *tab.Server,
 		}
 		if s.OffersFound() {
 			line += "\ntabraft peer: to continue the room from this copy, " + o.howToContinue
+		}
+		if lacksVote(s) {
+			line += "\ntabraft peer: " + noVote
 		}
 		if line != last {
 			fmt.Fprintln(stdout, "tabraft peer:", line)

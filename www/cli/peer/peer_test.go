@@ -386,3 +386,15 @@ func startServe(t *testing.T, args ...string) clitest.Server {
 	t.Helper()
 	return clitest.StartServer(t, serve.With(nil), args...)
 }
+
+func TestPeerSaysWhyItHasNoVote(t *testing.T) {
+	tier.Long(t)
+	base := startServe(t, "-addr", "127.0.0.1:0").Base
+	host := startPeer(t, "-room", base+"#new", "-data", t.TempDir(), "-quorum", "host")
+	link := host.expect(`others join by (.*)`)[0]
+	startPeer(t, "-room", link, "-data", t.TempDir()).expect(`this peer has no vote.*quorum: "fixed".*`)
+	host.cancel()
+	if _, lines, _ := host.ended(); strings.Contains(strings.Join(lines, "\n"), "no vote") {
+		t.Errorf("the host says %q", lines)
+	}
+}
