@@ -31,10 +31,8 @@ type Page struct {
 	// Recovers is set if this server replaces one whose storage has failed: see checkRecovery.
 	Recovers bool
 	// Storage is the name of the browser's storage: see disk.Open.
-	Storage string
-	// Application is the value for disk.Room.Application.
-	Application string
-	Settings    view.Settings
+	Storage  string
+	Settings view.Settings
 	// Quorum is the value for Config.Quorum.
 	Quorum view.QuorumKind
 	// Delete is set if the program only deletes the room's stored data: see DeleteRoom.

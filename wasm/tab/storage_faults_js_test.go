@@ -307,7 +307,7 @@ func (c *faultCell) openDisk() *disk.Disk {
 func (c *faultCell) storeOnlyTheRoom() {
 	d := c.openDisk()
 	defer d.Close()
-	_, err := d.PutRoom(disk.Room{ID: c.room.ID(), Link: c.room.Fragment(), Made: true})
+	_, err := d.PutRoom(disk.Room{ID: c.room.ID(), Link: c.room.Fragment(), Made: true}, disk.Opener{})
 	must.Succeed(c.T, err)
 }
 

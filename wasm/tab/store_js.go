@@ -5,6 +5,7 @@ import (
 	"maps"
 	"runtime"
 	"slices"
+	"strings"
 	"sync/atomic"
 
 	"tabraft/raft"
@@ -39,17 +40,23 @@ func (p *Page) chooseRoom(d *disk.Disk) (room client.Room, known disk.Room, err 
 	room = p.newRoom()
 	fresh := disk.Room{ID: room.ID(), Link: room.Fragment(), Made: true, Used: disk.Now()}
 	fresh.Class = link.Field("new") == "class"
-	fresh.Application, fresh.FirstPage = p.Application, p.ExtrasAtStart
+	fresh.FirstPage = p.ExtrasAtStart
 	fresh.HostWhenShared = p.Quorum == "" && !fresh.FirstPage
 	if link.Has("new") {
-		_, err = d.PutRoom(fresh)
+		_, err = d.PutRoom(fresh, p.opener())
 		return room, fresh, err
 	}
-	if known, err = d.LastRoomOr(fresh); err != nil {
+	if known, err = d.LastRoomOr(fresh, p.opener()); err != nil {
 		return room, fresh, err
 	}
 	room, err = client.ParseFragment(known.Link)
 	return room, known, err
+}
+
+func (p *Page) opener() disk.Opener {
+	_, hostAndPath, _ := strings.Cut(p.Base, "://")
+	_, path, _ := strings.Cut(hostAndPath, "/")
+	return disk.Opener{IsFirstPage: p.ExtrasAtStart, Path: "/" + path}
 }
 
 // newRoom returns a room with a unique name for a page that has called join(). tabraft's own page, which alone sets
@@ -67,11 +74,11 @@ func (p *Page) invitedTo(d *disk.Disk) (room client.Room, known disk.Room, err e
 	if err != nil {
 		return room, known, err
 	}
-	record := disk.Room{ID: room.ID(), Application: p.Application}
+	record := disk.Room{ID: room.ID()}
 	if !p.Continues && !p.Hidden { // nobody may have asked for a hidden page, as when a timer has reloaded it
 		record.Used = disk.Now()
 	}
-	known, err = d.PutRoom(record)
+	known, err = d.PutRoom(record, p.opener())
 	if err != nil || known.Link == "" {
 		return room, known, err
 	}

@@ -50,7 +50,7 @@ func home(t *testing.T, d *disk.Disk, room client.Room) *browserStore {
 func TestEachTabClaimsItsOwnServer(t *testing.T) {
 	open, room := testDisk(t), client.RandomRoom()
 	first := open()
-	if _, err := first.PutRoom(disk.Room{ID: room.ID(), Made: true}); err != nil {
+	if _, err := first.PutRoom(disk.Room{ID: room.ID(), Made: true}, disk.Opener{}); err != nil {
 		t.Fatal(err)
 	}
 	a, b, c := home(t, first, room), home(t, open(), room), home(t, open(), room)
@@ -174,7 +174,7 @@ func TestOnlyAVisitChangesTheDefaultRoom(t *testing.T) {
 	defer d.Close()
 	older, newer := client.RandomRoom(), client.RandomRoom()
 	for i, room := range []client.Room{older, newer} {
-		_, err := d.PutRoom(disk.Room{ID: room.ID(), Link: room.Fragment(), Made: true, Used: float64(i + 1)})
+		_, err := d.PutRoom(disk.Room{ID: room.ID(), Link: room.Fragment(), Made: true, Used: float64(i + 1)}, disk.Opener{})
 		must.Succeed(t, err)
 	}
 	for _, step := range []struct {

@@ -52,7 +52,7 @@ func joinScript(signaling *server, quorum string) func() string {
 	return func() string {
 		return fmt.Sprintf(`import { join } from "tabraft"
 			const { room, key } = Object.fromEntries(new URLSearchParams(location.hash.slice(1)))
-			const cluster = await join({ signal: %q, quorum: %q, room, key })`, signaling.url, quorum)
+			const cluster = await join({ storage: "app", signal: %q, quorum: %q, room, key })`, signaling.url, quorum)
 	}
 }
 

@@ -44,7 +44,7 @@ func measureWithoutRaft(t *testing.T, record func(figure, float64)) {
 // barePage is a page that joins a room and draws nothing.
 const barePage = `<!doctype html><title>bare</title><script type="module">
 	import { join } from "./tabraft.js";
-	window.tabraft = await join();
+	window.tabraft = await join({ storage: "bench" });
 </script>`
 
 // startBarePages starts a cluster of three tabs with barePage.

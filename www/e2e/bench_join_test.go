@@ -13,7 +13,7 @@ const joiningPage = `<!doctype html><title>joining</title><script type="module">
 	window.enter = async () => {
 		const began = performance.now();
 		const { room, key } = Object.fromEntries(new URLSearchParams(location.hash.slice(1)));
-		window.tabraft = await join({ room, key, quorum: "host" });
+		window.tabraft = await join({ storage: "bench", room, key, quorum: "host" });
 		while (!await tabraft.get("last").then(() => true, () => false));
 		return performance.now() - began;
 	};

@@ -38,7 +38,7 @@ const programAlone = `<!doctype html><title>program</title><script type="module"
 // joinPage is a page of an application, which does nothing but join a room and write.
 const joinPage = `<!doctype html><title>join</title><script type="module">
 	import { join } from "./tabraft.js";
-	await (await join()).put("color", "green");
+	await (await join({ storage: "bench" })).put("color", "green");
 	window.ended = performance.now();
 </script>`
 

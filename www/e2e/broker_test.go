@@ -43,7 +43,7 @@ func TestJoinOnBroker(t *testing.T) {
 	join := func(room string) *tab {
 		tb := b.openAs(site + "own.html")
 		tb.eval(fmt.Sprintf(`import("./tabraft.js").then(async ({ join }) => {
-			window.tabraft = await join({ ...Object.fromEntries(new URLSearchParams(%q)), signal: %q });
+			window.tabraft = await join({ storage: "app", ...Object.fromEntries(new URLSearchParams(%q)), signal: %q });
 			return true;
 		})`, room, broker), nil)
 		return tb

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"tabraft/raft/testkit/must"
@@ -18,7 +19,7 @@ const byNamePage = `import * as library from "tabraft"
 		history.replaceState(null, "", location.pathname + (fragment && "#" + fragment))
 		cluster = undefined
 		try {
-			window.tabraft = cluster = await library.join({ signal: %q, quorum: "host", ...options })
+			window.tabraft = cluster = await library.join({ storage: "app", signal: %q, quorum: "host", ...options })
 			return cluster.state().room.link.split("#")[1]
 		} catch (error) {
 			return error.code
@@ -65,9 +66,19 @@ func TestRoomOpensByItsName(t *testing.T) {
 
 	// A browser that is killed loses what it wrote to localStorage in its last seconds.
 	owner.eval("tabraft.leave().then(() => localStorage.clear())", nil)
-	expect("the owner without the key", owner, byName, "", "link")
+	expect("the owner after a crash", owner, byName, "", invitation)
+	owner.eval("tabraft.leave().then(() => localStorage.clear())", nil)
+	expect("the owner with a wrong invitation", owner, byName, wrong.Fragment(), wrong.Fragment())
+	expect("the owner, whose localStorage has only that key", owner, byName, "", invitation)
 	expect("the owner, who opens the last room", owner, "{}", "", invitation)
 	expect("the owner afterwards", owner, byName, "", invitation)
+
+	owner.eval(`void (Storage.prototype.setItem = () => { throw new DOMException("full", "QuotaExceededError") })`, nil)
+	second := open(owner, `{ room: "new" }`, "")
+	secondName, _, _ := strings.Cut(strings.TrimPrefix(second, "room="), "&")
+	expect("an owner whose localStorage is full", owner, fmt.Sprintf("{ room: %q }", secondName), "", second)
+	owner.reload()
+	expect("the owner after a reload", owner, byName, "", invitation)
 
 	expect("a stranger", guest, byName, "", "link")
 	expect("a stranger with another room's invitation", guest, byName, client.UniqueRoom().Fragment(), "link")
@@ -94,7 +105,7 @@ func TestRoomOpensByItsName(t *testing.T) {
 	expect("the guest, who leaves", guest, withKey(`""`), "", "link")
 	rotated := roomOfLink(owner, "tabraft.newLink().then(tabraft.fresh).then(({ room }) => room.link)").Fragment()
 	waitTrue(t, owner, "one server for the new key", spreadTimeout,
-		fmt.Sprintf("library.join(%s).then((c) => c.leave().then(() => c === tabraft))", byName))
+		fmt.Sprintf(`library.join({ storage: "app", ...%s }).then((c) => c.leave().then(() => c === tabraft))`, byName))
 	expect("the guest with the new invitation", guest, byName, rotated, rotated)
 	write(guest)
 	expect("the guest after a rotation", guest, byName, "", rotated)

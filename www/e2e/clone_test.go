@@ -134,7 +134,7 @@ func TestPlainPageWithoutNpm(t *testing.T) {
 		t.Fatalf("make npm-files: %v\n%s", err, out)
 	}
 
-	p.write("main.js", `import { join } from "./raft/tabraft.js"; window.tabraft = await join();`)
+	p.write("main.js", `import { join } from "./raft/tabraft.js"; window.tabraft = await join({ storage: "app" });`)
 	p.page("main.js")
 	threeTabs(t, p.serve("."), byBroadcast)
 }

@@ -14,7 +14,7 @@ func TestOnlyARoomWithoutAChosenQuorumGetsAHost(t *testing.T) {
 	page := pageWith(t, func() string {
 		return fmt.Sprintf(`import { join } from "tabraft"
 			const fields = new URLSearchParams(location.search + "&" + location.hash.slice(1))
-			const cluster = await join({ signal: %q, ...Object.fromEntries(fields) })`, signaling.url)
+			const cluster = await join({ storage: "app", signal: %q, ...Object.fromEntries(fields) })`, signaling.url)
 	})
 	acceptPages(signaling, page)
 	home, away, c := startBrowser(t, browserOptions{}), startBrowser(t, browserOptions{}), newCluster[*tab](t)

@@ -21,6 +21,8 @@ func TestExamples(t *testing.T) {
 	b := startBrowser(t, browserOptions{})
 
 	first := b.open(s.url + "examples/whiteboard.html")
+	first.find("[role=status]").wantText("Start a new board")
+	first.button("New board").click()
 	first.find("[role=status]").wantText("share this page's address")
 	var link string
 	first.eval("location.href", &link)
@@ -70,7 +72,7 @@ func TestExamples(t *testing.T) {
 	}
 
 	// The foreground page hosts the game, because browsers throttle background pages.
-	host := b.open(s.url + "examples/game.html")
+	host := b.open(s.url + "examples/game.html?room=new")
 	waitFor(t, "the first page to be the host", gatherTimeout, func() error { return isGameHost(host) })
 	host.eval("location.href", &link)
 	player := b.open(link)
@@ -89,7 +91,7 @@ func TestExamples(t *testing.T) {
 	frames.nth(1).find("li").wantText("milk")
 }
 
-// The creator of an example's room can write again at the plain address. The game's creator needs a new room for that.
+// The creator of an example's room can reopen it and write. The game's creator needs a new room for that.
 func TestGuestsDoNotLockCreatorsOutOfExamples(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -107,7 +109,7 @@ func TestGuestsDoNotLockCreatorsOutOfExamples(t *testing.T) {
 			return tb
 		}
 		page := s.url + "examples/" + example + ".html"
-		creator := exposed(home.open(page))
+		creator := exposed(home.open(page + "?room=new"))
 		link := creator.state().Room.Link
 		leaveBeforeGuest(t, creator, exposed(away.open(link)))
 		if example == "whiteboard" {
@@ -121,10 +123,14 @@ func TestGuestsDoNotLockCreatorsOutOfExamples(t *testing.T) {
 			owner.close()
 		}
 
-		creator = exposed(home.open(page))
+		again := page + "?room=last"
+		if example == "game" {
+			again = link
+		}
+		creator = exposed(home.open(again))
 		if example == "game" {
 			creator.find("[role=status]").wantText("Paused until the missing players return.")
-			creator.button("start a new game").click()
+			creator.button("Start a new game").click()
 			waitTrue(t, creator, "the next page", loadTimeout, `!("tabraft" in window)`)
 			exposed(creator)
 		} else if now := creator.state().Room.Link; now != link {

@@ -20,8 +20,8 @@ func TestMachineGuide(t *testing.T) {
 	inNode(t, "--input-type=module", "-e", `import assert from "node:assert/strict"
 		const outer = await createRoom({ members: 1 }), [cluster] = outer.members
 		`+strings.Join(doctest.Blocks(t), "")+`
-		assert.deepEqual(auction.state, { price: 10, bidder: cluster.state().id })
-		await assert.rejects(auction.dispatch({ price: 9 }), /Bid more than 10/)
+		assert.deepEqual(auction.state, { price: 20, bidder: cluster.state().id })
+		await assert.rejects(auction.dispatch({ price: 9 }), /Bid more than 20/)
 		await outer.close()`)
 }
 
@@ -83,7 +83,7 @@ func TestJavaScriptGuide(t *testing.T) {
 	waitTrue(t, tb, "the lock and the poller", gatherTimeout, hasRun)
 	tb.reload() // the examples also run in a room that has their keys
 	waitTrue(t, tb, "the lock and the poller, after a reload", gatherTimeout, hasRun)
-	for key, want := range map[string]string{"color": "green", "n": "2", "online/mia": "Mia", "last job": "7"} {
+	for key, want := range map[string]string{"color": "green", "size": "M", "n": "2", "online/mia": "Mia", "last job": "7"} {
 		if got := tb.get(key).value(); got != want {
 			t.Errorf("%s is %s, want %s", key, got, want)
 		}
@@ -97,11 +97,11 @@ func TestJavaScriptGuideOnTwoDevices(t *testing.T) {
 	page := pageWith(t, func() string { return strings.Replace(script, "https://raft.example.org/", signaling.url, 1) })
 	acceptPages(signaling, page)
 
-	first := startBrowser(t, browserOptions{}).open(page)
+	first := startBrowser(t, browserOptions{}).open(page + "?room=new")
 	c := newCluster[*tab](t)
 	c.waitCluster(1, first)
-	var link string
-	first.eval("tabraft.state().room.link", &link)
+	room := first.state().Room
+	link := room.Link
 	second := startBrowser(t, browserOptions{}).open(link)
 	waitQuorum(t, 1, first, second)
 	c.put(second, "color", "green")
@@ -115,7 +115,7 @@ func TestJavaScriptGuideOnTwoDevices(t *testing.T) {
 	third.leaveBy(fmt.Sprintf("location.assign(%q)", link))
 	waitTrue(t, third, "the room of the pasted link", gatherTimeout, isInRoom)
 
-	// A reload at an anchor would take the guest out of the room.
+	// An anchor causes no reload, and a reload there keeps the room.
 	third.leaveBy(`{
 		let reloads = false
 		navigation.addEventListener("navigate", (event) => { reloads ||= event.navigationType === "reload" })
@@ -123,11 +123,13 @@ func TestJavaScriptGuideOnTwoDevices(t *testing.T) {
 		location.assign("#help")
 	}`)
 	waitTrue(t, third, "the anchor, without a reload", spreadTimeout, "window.hasStayed === true")
+	third.reload()
+	waitTrue(t, third, "the room after a reload at an anchor", gatherTimeout, isInRoom)
 
 	// The first device can write whoever has left last.
 	third.close()
 	leaveBeforeGuest(t, first, second)
-	first = first.browser.open(page)
+	first = first.browser.open(page + "?room=" + room.Name)
 	waitQuorum(t, 1, first)
 	c.put(first, "color", "blue")
 }

@@ -3,7 +3,6 @@ package e2e
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -13,23 +12,48 @@ import (
 
 // These tests play several visits to one room, on devices with separate browsers.
 
-// reactApp serves the React guide's files, with the running test's last code block as main.jsx. It returns the page's
-// address, and the results in the given guide's table. The page's cluster is window.tabraft.
-func reactApp(t *testing.T, guide string) (page string, rows [][]string) {
-	signaling, p, own := startServer(t), newProject(t, archive(t)), doctest.Blocks(t)
-	shared := slices.DeleteFunc(doctest.All(t), func(b doctest.Block) bool { return b.Test != "TestReactGuide" })
-	p.write("index.html", shared[0].Code)
-	p.write("Room.jsx", strings.ReplaceAll(shared[1].Code, "http://localhost:8080/", signaling.url))
-	p.write("main.jsx", strings.Replace(own[len(own)-1], "</Room>", "<Probe /></Room>", 1)+`
+// blocksOfReactGuide returns index.html, Room.jsx and main.jsx.
+func blocksOfReactGuide(t *testing.T) (files []string) {
+	for _, b := range doctest.All(t) {
+		if b.Test == "TestReactGuide" {
+			files = append(files, b.Code)
+		}
+	}
+	return files
+}
+
+// serveReactApp serves files like those of blocksOfReactGuide, and returns the page's address. The page's cluster is
+// window.tabraft.
+func serveReactApp(t *testing.T, files []string) (page string) {
+	signaling, p := startServer(t), newProject(t, archive(t))
+	p.write("index.html", files[0])
+	p.write("Room.jsx", strings.ReplaceAll(files[1], "http://localhost:8080/", signaling.url))
+	p.write("main.jsx", strings.Replace(files[2], "</Room>", "<Probe /></Room>", 1)+`
 		import { deleteRoom } from "tabraft"
+		import * as hooks from "tabraft/react"
 		window.alert = (text) => { document.querySelector("main").replaceChildren("alert: " + text) } // or it would hang
-		function Probe() { Object.assign(window, { deleteRoom, tabraft: useRoom().cluster }) }`)
+		function Probe() { Object.assign(window, { deleteRoom, tabraft: hooks.useRoom().cluster }) }`)
 	page = p.develop("vite")
-	signaling.stop()
-	signaling.flags = []string{"-origin", strings.TrimSuffix(page, "/")}
-	signaling.start()
-	return page, regexp.MustCompile("(?m)\\. \\| `(.*)` \\|$").
+	acceptPages(signaling, page)
+	return page
+}
+
+// reactApp serves the React guide's files, with the running test's last code block as main.jsx. It returns the page's
+// address, and the results in the given guide's table.
+func reactApp(t *testing.T, guide string) (page string, rows [][]string) {
+	files, own := blocksOfReactGuide(t), doctest.Blocks(t)
+	files[2] = own[len(own)-1]
+	return serveReactApp(t, files), regexp.MustCompile("(?m)\\. \\| `(.*)` \\|$").
 		FindAllStringSubmatch(doctest.Read(t, "www/docs/build/"+guide), -1)
+}
+
+// inNewRoom presses the React guide's button, and waits for the next page.
+func inNewRoom(tb *tab) *tab {
+	tb.button("New room").wantVisible()
+	tb.eval("void (window.isLeft = true)", nil)
+	tb.button("New room").click()
+	waitTrue(tb.browser.t, tb, "the new room", loadTimeout, "!window.isLeft && window.tabraft !== undefined")
+	return tb
 }
 
 // The test runs the guide's files, and follows its table. Then it changes rooms.
@@ -39,7 +63,7 @@ func TestReactGuide(t *testing.T) {
 	page, rows := reactApp(t, "react.md")
 	sees := func(tb *tab, text string) *tab { t.Helper(); tb.find("main").wantText(text); return tb }
 	const alone = "Matches: 11. Players: 1."
-	host := sees(startBrowser(t, browserOptions{}).open(page), alone)
+	host := sees(inNewRoom(startBrowser(t, browserOptions{}).open(page)), alone)
 	link := host.state().Room.Link
 	first := sees(startBrowser(t, browserOptions{}).open(link), "Players: 2.")
 	second := startBrowser(t, browserOptions{}).open(link)
@@ -64,16 +88,16 @@ func TestReactGuide(t *testing.T) {
 	sees(host.browser.open(link), "You lose.").button("Play again").click()
 	const again = "Matches: 11. Players: 3."
 	sees(first, again)
-	first.button("New room").click()
-	sees(first, alone).leaveBy("history.back()")
+	sees(inNewRoom(first), alone).leaveBy("history.back()")
 	sees(first, again)
 
-	// A link does not lead to a room that was deleted.
+	// The name alone does not open a room that was deleted.
 	first.eval("tabraft.leave()", nil)
 	waitTrue(t, first, "the deletion", gatherTimeout,
 		`deleteRoom(location.href, { storage: "matches" }).then(() => true, () => false)`)
-	first.leaveBy(`location.href = "/about"`)
-	sees(first, alone)
+	first.leaveBy(`location.href = "/about" + location.search`)
+	sees(first, "You need an invitation")
+	sees(inNewRoom(first), alone)
 
 	// A newer version stops this page's machine, which only Game learns of.
 	second.eval(`tabraft.machine("matches", { initial: {}, reduce: (game) => game, version: 2 }).ready`, nil)
@@ -82,14 +106,11 @@ func TestReactGuide(t *testing.T) {
 	}
 
 	// A host who has left before the last guest can start another game.
-	second.navigate(first.state().Room.Link)
+	link = first.state().Room.Link
+	second.navigate(link)
 	sees(second, "Players: 2.")
 	leaveBeforeGuest(t, first, second)
-	host = sees(first.browser.open(page), "Matches: 11.")
-	link = host.state().Room.Link
-	host.button("New room").click()
-	waitTrue(t, host, "another room", loadTimeout,
-		fmt.Sprintf("![undefined, %q].includes(tabraft?.state().room.link)", link))
+	host = inNewRoom(sees(first.browser.open(link), "Matches: 11."))
 	sees(host, alone).button("Take 3").click()
 	sees(host, "Matches: 8.")
 }
@@ -109,12 +130,9 @@ func TestRecoveryGuideInReact(t *testing.T) {
 
 	// The guest starts in a room of its own, and then opens the invitation in the same tab.
 	home, away, link := startBrowser(t, browserOptions{}), startBrowser(t, browserOptions{}), ""
-	host, guest := home.open(page+"?course=8"), away.open(page+"?course=8")
+	host, guest := inNewRoom(home.open(page)), inNewRoom(away.open(page))
 	add(host, "Monday")
-	host.eval("location.href", &link)
-	if !strings.Contains(link, "?course=8#room=") {
-		t.Fatalf("the host's address is %s", link)
-	}
+	link = host.state().Room.Link
 	sees(guest, "List: empty")
 	guest.leaveBy(fmt.Sprintf("location.href = %q", link))
 	sees(guest, rows[0][1])
@@ -152,7 +170,7 @@ func TestGuestThatOnlyLookedJoinsTheHost(t *testing.T) {
 	page := appWith(t, `const count = (state) => ({ ...state, visits: state.visits + 1 })
 		window.list = cluster.machine("list", { initial: { days: "", visits: 0 }, onArrive: count, onDepart: count,
 			reduce: (state, day) => ({ ...state, days: state.days + day }) })
-		cluster.watch("none", (_, replaced) => { window.told = replaced?.why })
+		cluster.watch("none", (_, replaced) => { window.told ??= replaced?.why })
 		cluster.watch("\0machine/list\0snapshot",
 			(all) => { window.saved = JSON.parse(Object.values(all)[0] ?? "{}").seq })`)
 	home, away := startBrowser(t, browserOptions{}), startBrowser(t, browserOptions{})
@@ -186,7 +204,7 @@ func TestFrozenTabBlocksNobody(t *testing.T) {
 	for _, quorum := range []string{"fixed", "dynamic", "host"} {
 		page := pageWith(t, func() string {
 			return fmt.Sprintf(`import { join } from "tabraft"
-				const cluster = await join({ quorum: %q })
+				const cluster = await join({ storage: "app", quorum: %q })
 				cluster.watch("", (all) => { window.stored = Object.keys(all).join() })
 				cluster.lead("sync", () => { window.hasLed = true })`, quorum)
 		})

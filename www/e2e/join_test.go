@@ -107,7 +107,7 @@ func TestJoinExplainsThatNamesAreNotChosen(t *testing.T) {
 		`{ room: "new", key: "secret" }`:     "the key in the link is damaged",
 	} {
 		var said string
-		tb.eval(`import("./tabraft.js").then(({ join }) => join(`+options+`))
+		tb.eval(`import("./tabraft.js").then(({ join }) => join({ storage: "own", ...`+options+` }))
 			.then(() => "joined", ({ code, message }) => code + ": " + message)`, &said)
 		if !contains(said, first) || !strings.Contains(said, `room: "new" makes the name and the key`) {
 			t.Errorf("join(%s) says %q", options, said)
@@ -128,7 +128,8 @@ func TestJoinNamesMissingPolicy(t *testing.T) {
 	}))
 	var said string
 	startBrowser(t, browserOptions{}).open(site+"own.html").
-		eval(`import("./tabraft.js").then(({ join }) => join()).then(() => "joined", (error) => error.message)`, &said)
+		eval(`import("./tabraft.js").then(({ join }) => join({ storage: "own" }))
+			.then(() => "joined", (error) => error.message)`, &said)
 	if !strings.Contains(said, "must allow worker-src blob:") {
 		t.Errorf("join() says %q", said)
 	}
@@ -140,7 +141,7 @@ func TestInvitationWithoutSignalNamesTheOption(t *testing.T) {
 	page := pageWith(t, func() string {
 		return `import { join } from "tabraft"
 			console.warn = (text) => { window.warning = text }
-			const cluster = await join(Object.fromEntries(new URLSearchParams(location.hash.slice(1))))`
+			const cluster = await join({ storage: "own", ...Object.fromEntries(new URLSearchParams(location.hash.slice(1))) })`
 	})
 	guest := startBrowser(t, browserOptions{}).open(client.UniqueRoom().Link(page))
 	waitTrue(t, guest, "a warning", gatherTimeout, `/pass the option signal to join/.test(window.warning)`)

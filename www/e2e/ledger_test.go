@@ -34,7 +34,8 @@ func startFriend(t *testing.T, signaling *server) (rooms []client.Room) {
 	tb.find("main h1").wantText("Manual")
 	for range 2 {
 		rooms = append(rooms, roomOfLink(tb, `import("/tabraft.js")
-			.then(({ join }) => join({ room: "new", quorum: "dynamic" })).then((c) => c.state().room.link)`))
+			.then(({ join }) => join({ storage: "friend", room: "new", quorum: "dynamic" }))
+			.then((c) => c.state().room.link)`))
 	}
 	return rooms
 }
@@ -62,9 +63,8 @@ func (l *ledger) collect(tb *tab, room string) (failed error) {
 		kind, _, _ := strings.Cut(w.Text, " ")
 		effect := l.writes[strings.TrimPrefix(w.Text, "cleanup of ")]
 		l.writes[w.Text] = ledgerEntry{cmp.Or(roomInText(w.Text), effect.room, room), w.Error == ""}
-		isRefused := strings.Contains(w.Error, "has left the room") && kind != "hasty"
 		switch {
-		case isRefused || kind == "render":
+		case strings.Contains(w.Error, "has left the room"):
 			l.t.Errorf("%s: %s", w.Text, w.Error)
 		case w.Error != "":
 			l.t.Logf("%s: %s", w.Text, w.Error)

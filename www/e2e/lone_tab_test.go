@@ -22,7 +22,7 @@ const listPage = `import { join } from "tabraft"
 	window.shown = null
 	window.enter = async (query) => {
 		history.replaceState(null, "", "?" + query)
-		joining = join({ signal: %q, ...Object.fromEntries(new URLSearchParams(query)) })
+		joining = join({ storage: "app", signal: %q, ...Object.fromEntries(new URLSearchParams(query)) })
 		window.tabraft = cluster = await joining
 		list = cluster.machine("items", { initial: [], reduce: (items, item) => [...items, item] })
 		list.subscribe((items) => { window.shown = items }, () => {})

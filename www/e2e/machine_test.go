@@ -147,7 +147,7 @@ func TestJoinUnderTrustedTypes(t *testing.T) {
 	b := startBrowser(t, browserOptions{})
 	for allowed, want := range map[string]string{"tabraft": "stored", "other": "if it lists trusted-types, tabraft"} {
 		var said string
-		b.open(site+allowed+".html").eval(`import("./tabraft.js").then(({ join }) => join({ signal: "" }))
+		b.open(site+allowed+".html").eval(`import("./tabraft.js").then(({ join }) => join({ storage: "app", signal: "" }))
 			.then(({ put }) => put("k", "stored")).then(({ value }) => value, ({ message }) => message)`, &said)
 		if !strings.Contains(said, want) {
 			t.Errorf("with the policy %s: %s", allowed, said)

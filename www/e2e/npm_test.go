@@ -54,7 +54,7 @@ func newProject(t *testing.T, address string) project {
 	p.write("react.js", `import { createElement, StrictMode, useEffect, useState } from "react";
 import { createRoot } from "react-dom/client";
 import { join } from "tabraft";
-import { useCluster, useMachine } from "tabraft/react";
+import { RoomProvider, useCluster, useMachine } from "tabraft/react";
 
 function App() {
   const [{ colour = "no colour" }, cluster] = useCluster("colour");
@@ -75,10 +75,11 @@ function Named() {
   return createElement("p", null, text);
 }
 const parts = [App, App, Named].map((part) => createElement(part));
-createRoot(document.querySelector("main")).render(createElement(StrictMode, null, ...parts));
+const room = createElement(RoomProvider, { options: { storage: "app" } }, ...parts);
+createRoot(document.querySelector("main")).render(createElement(StrictMode, null, room));
 window.join = join;
 `)
-	p.write("main.js", `import { join } from "tabraft"; window.tabraft = await join();`)
+	p.write("main.js", `import { join } from "tabraft"; window.tabraft = await join({ storage: "app" });`)
 	return p
 }
 
@@ -221,7 +222,7 @@ func TestPackageInOtherBundlers(t *testing.T) {
 		threeTabs(t, p.serve("packed"), byBroadcast)
 	})
 	t.Run("esbuild", func(t *testing.T) {
-		p.write("program.js", `import { join } from "tabraft"; import program from "tabraft/tab.wasm"; join({ program }).then((cluster) => { window.tabraft = cluster; });`)
+		p.write("program.js", `import { join } from "tabraft"; import program from "tabraft/tab.wasm"; join({ storage: "app", program }).then((cluster) => { window.tabraft = cluster; });`)
 		find := exec.Command("go", "tool", "-n", "esbuild")
 		find.Dir = "../.."
 		esbuild, err := find.Output()
@@ -239,7 +240,7 @@ func TestPackageInOtherBundlers(t *testing.T) {
 		must.Succeed(t, os.Mkdir(app.folder, 0o755))
 		p.run("npm", "pkg", "set", "workspaces[0]=app")
 		app.write("package.json", `{"name": "app"}`)
-		app.write("main.js", `import { join } from "tabraft"; window.tabraft = await join();`)
+		app.write("main.js", `import { join } from "tabraft"; window.tabraft = await join({ storage: "app" });`)
 		app.page("./main.js")
 		threeTabs(t, app.develop("../../node_modules/vite7"), byBroadcast)
 	})

@@ -25,6 +25,7 @@ import (
 //	myraft.txtar              that work, saved as a file
 //	links.json                a link of each form
 //	class-link.txt            a class's link; its storage is in origin-teacher.json.gz and origin-student.json.gz
+//	origin-game.json.gz       a browser's storage with a room of the React guide's game, whose link is game-link.txt
 //	class-file.json           that class, saved as a file
 //
 // A browser's storage consists of localStorage, the IndexedDB databases, and the OPFS files by path. Each object store

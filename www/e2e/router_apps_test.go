@@ -1,6 +1,6 @@
 package e2e
 
-// The applications of the room walks. Their sources are in testdata/routers, and in the guide routers.md.
+// The applications of the guide routers.md, and the components in testdata/routers that drive them.
 
 import (
 	"fmt"
@@ -129,27 +129,15 @@ func startWebServer(p project, env []string, args ...string) http.Handler {
 	return httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: "127.0.0.1:" + port})
 }
 
-// withStaticPage adds the page "static", which has links but no provider.
-func withStaticPage(app http.Handler) http.Handler {
-	mux := http.NewServeMux()
-	mux.Handle("/", app)
-	mux.HandleFunc("/static", func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprint(w, `<!doctype html><a id="link" href="./">application</a>
-			<a id="blank" href="./" target="_blank">new tab</a> <a id="faq" href="#faq">FAQ</a>
-			<a id="top" href="#">top</a><script>window.shown = "none"</script>`)
-	})
-	return mux
-}
-
 // serve serves the built application, lets it use the signaling server, and returns its address.
 func (a *routerApp) serve(built http.Handler) string {
 	socket := "ws" + strings.TrimSuffix(strings.TrimPrefix(a.signaling.url, "http"), "/")
-	page := below(a.t, "", withStaticPage(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	page := below(a.t, "", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if a.policy != "" {
 			w.Header().Set("Content-Security-Policy", strings.ReplaceAll(a.policy, "wss://raft.example.org", socket))
 		}
 		built.ServeHTTP(w, r)
-	})))
+	}))
 	acceptPages(a.signaling, page)
 	return page
 }

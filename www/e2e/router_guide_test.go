@@ -181,3 +181,18 @@ func (w *listWalk) signIn() {
 	w.button("Sign in").click()
 	w.expect(w.current)
 }
+
+// followRouterLink clicks a link of the application's router, and waits until the router has shown its page.
+func followRouterLink(tb *tab, to string) {
+	t := tb.browser.t
+	tb.eval(fmt.Sprintf("router.setTarget(%q)", to), nil)
+	waitTrue(t, tb, "the link", loadTimeout, fmt.Sprintf("router.target === %q", to))
+	tb.find("#target").click()
+	waitTrue(t, tb, "the page "+to, loadTimeout, fmt.Sprintf(`router.path === %q.split("#")[0]`, to))
+}
+
+// refreshRouter runs a Server Action in Next.js, and navigates to the router's own location in react-router.
+func refreshRouter(tb *tab) {
+	tb.eval("window.versionBefore = router.version, void router.refresh()", nil)
+	waitTrue(tb.browser.t, tb, "the refresh", loadTimeout, "router.version !== versionBefore")
+}

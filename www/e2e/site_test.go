@@ -111,7 +111,7 @@ func TestStaticSiteBelowAPath(t *testing.T) {
 // a new tab.
 func shareTodoList(t *testing.T, b *browser, site string) {
 	t.Helper()
-	first := b.open(site + "todo.html")
+	first := b.open(site + "todo.html?room=new")
 	first.find("[role=status]").wantText("copies are here")
 	var link string
 	first.eval("location.href", &link)
@@ -138,7 +138,7 @@ func shareTodoList(t *testing.T, b *browser, site string) {
 	first.close()
 
 	// A single page that is opened later still has the list, and can add to it.
-	back := b.open(site + "todo.html")
+	back := b.open(site + "todo.html?room=last")
 	wantItems(back)
 	addToDo(back, "alone")
 	back.find("ul").wantText("alone")

@@ -36,13 +36,12 @@ const errorCodes = `import { useCluster, useMachine } from "tabraft/react"
 	// @ts-expect-error: a misspelled code
 	codes.push(machine.error?.code === "outdatet" ? "" : "")`
 
-// annotations are those that machines.md asks for, and two that React's own types need.
+// annotations are those that machines.md asks for, and one that React's own types need.
 var annotations = strings.NewReplacer(
 	"const definition =", `const definition: import("tabraft").Definition<any, any> =`,
 	"const rules =", `const rules: import("tabraft").Definition<any, any> =`,
 	"const options =", `const options: import("tabraft").Options =`,
 	`querySelector("main")`, `querySelector("main")!`,
-	"useState(null)", "useState<string | null>(null)",
 )
 
 // Older projects use the resolution "node", which ignores the package's "exports".

@@ -7,6 +7,7 @@ export const ways = { ArrowUp: [0, -1], ArrowDown: [0, 1], ArrowLeft: [-1, 0], A
 const step = (cell, way) => ((cell + ways[way][0] + W) % W) + W * ((Math.floor(cell / W) + ways[way][1] + H) % H);
 const born = (seat) => ({ cells: [W * (2 + 5 * seat) + 3], long: 4, way: "ArrowRight", wish: "ArrowRight" });
 
+export const version = 1;
 export const initial = { snakes: [0, 1, 2, 3].map(born), apple: 330 };
 
 // A player dispatches { turn }. The host dispatches { here } for each move, with the ids of all open pages.

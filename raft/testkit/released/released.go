@@ -30,6 +30,8 @@ const (
 	Server
 	// Tickets is the same for a cluster with its state in databases, in raft/server/example/testdata/COMMIT.
 	Tickets
+	// Game is the React guide's game in the browser of its creator, from the last release with <RoomProvider invitation>.
+	Game
 )
 
 // A Release is a version of tabraft that has stored data.
@@ -62,7 +64,7 @@ var All = []Release{
 	{Commit: "c99b65aa", NumberedKeys: 320, Samples: inBrowsers | Server | Tickets},
 	{Commit: "68cfe4d4", NumberedKeys: 320, Samples: inBrowsers | Server | Tickets},
 	{Commit: "88a2a09c", NumberedKeys: 320, Samples: inBrowsers | Server | Tickets},
-	{Commit: "2d06a34f", NumberedKeys: 320, Samples: inBrowsers | Server | Tickets},
+	{Commit: "2d06a34f", NumberedKeys: 320, Samples: inBrowsers | Server | Tickets | Game},
 }
 
 // inBrowsers are the samples from browsers that most releases have.

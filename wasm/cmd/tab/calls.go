@@ -73,18 +73,20 @@ var queries = map[string]call{
 	//
 	// Fetches the current state.
 	"fresh": {local: func(p *page, _ arguments) { p.requestUpdate() }}, // client.ts returns the state from this update
-	// log(from: number, to: number): Promise<LogEntry[]>
+	// log(from?: number, to?: number): Promise<LogEntry[]>
 	//
-	// Resolves to the log entries from..to inclusive, at most 10,000. Entries before state().firstIndex have been
-	// compacted.
+	// Resolves to the log entries from..to inclusive, at most 10,000, and by default the latest ones. Entries before
+	// state().firstIndex have been compacted.
 	"log": {do: func(s *tab.Server, a arguments) (any, error) {
 		return s.Log(a.From, a.To), nil
 	}},
 	// entries(): Promise<Record<string, string>>
 	//
-	// Resolves to this server's copy of the key-value store. Unlike get() it may be stale. It includes this page's
-	// acknowledged writes, except one that took 5 s or more. It does not wait until the room has admitted the page, so
-	// a new page may find no keys.
+	// Resolves to this server's copy of the key-value store. Unlike get() it may be stale, but the first call waits
+	// until the copy has caught up. In a paused room it gives the stored copy, after up to 5 s. It rejects if the server
+	// is stopped, or is not admitted in that time.
+	//
+	// The copy includes this page's acknowledged writes, except one that took 5 s or more.
 	"entries": {do: func(s *tab.Server, _ arguments) (any, error) {
 		return s.Map().Entries(), nil
 	}},
@@ -95,25 +97,26 @@ var queries = map[string]call{
 	"owned": {do: func(s *tab.Server, a arguments) (any, error) { // the ephemeral keys, in the order of their entries
 		return s.Map().Owned(a.Prefix), nil
 	}},
-	// watch(prefix: string, fn: (entries: Record<string, string>, replaced?: Kept) => void): () => void
+	// watch(prefix: string, fn: (entries: Record<string, string>, replaced: Kept | undefined, stale: boolean) => void): () => void
 	//
 	// Calls `fn` with all entries whose keys start with `prefix`: once this server has them, and when they have
 	// changed. It shows states and may merge changes, so a key that exists briefly may never appear. An updateAll()
-	// appears atomically. When another history replaces the page's, `replaced` is the previous one's archive. Returns a
+	// appears atomically. When another history replaces the page's, `replaced` is the previous one's archive. `stale` is
+	// true if the copy may be old, as in a returning page; `fn` is then called again once it has caught up. Returns a
 	// function that unsubscribes.
 
-	// watch(prefix: string, fn: (changes: Record<string, string | null>, replaced?: Kept) => void, options: { changes: true }): () => void
+	// watch(prefix: string, fn: (changes: Record<string, string | null>, replaced: Kept | undefined, stale: boolean) => void, options: { changes: true }): () => void
 	//
 	// After the first call, passes only the changed keys, with `null` for deleted ones. The cost of a change is
 	// independent of the number of keys.
 
 	// watch(prefix: string, fn: (entries: Record<string, string>) => void): () => void
 	//
-	// The same as the first form, without `replaced`.
+	// The same as the first form, without `replaced` and `stale`.
 
 	// watch(prefix: string, fn: (changes: Record<string, string | null>) => void, options: { changes: true }): () => void
 	//
-	// The same as the second form, without `replaced`.
+	// The same as the second form, without `replaced` and `stale`.
 	"watch":   {local: func(p *page, a arguments) { p.watches.add(a.Watch, a.Prefix) }},
 	"unwatch": {local: func(p *page, a arguments) { p.watches.remove(a.Watch) }},
 	// on<K extends keyof Events>(kind: K, fn: (event: Events[K]) => void): () => void
@@ -205,7 +208,8 @@ var commands = map[string]kv.Command{
 	// lead(name: string, fn: (held: Held) => unknown): () => void
 	//
 	// Leader election: calls `fn` in one of the pages that call it. Fails over to the next if that page closes, is
-	// blocked for 10 s, or its `fn` throws, which is logged. Returns a function that resigns, as leave() does.
+	// blocked for 10 s, is hidden for 15 s while a visible one waits, or its `fn` throws, which is logged. Returns a
+	// function that resigns, as leave() does.
 	//
 	// A page remains leader after its `fn` has returned.
 
@@ -357,9 +361,9 @@ var controls = map[string]call{
 	}},
 	// leave(): Promise<void>
 	//
-	// Stops this page's server permanently. Unless the room's quorum is fixed, it first hands over its vote. After
-	// several calls of join(), only the last leave() stops it. It does not wait for unfinished calls, which fail with
-	// `stopped`, so await your writes first.
+	// Stops this page's server permanently. Unless the room's quorum is fixed, it first hands over its vote, and
+	// lets another device catch up. After several calls of join(), only the last leave() stops it. It does not wait for
+	// unfinished calls, which fail with `stopped`, so await your writes first.
 	//
 	// With `handOver`, a leader also transfers its leadership.
 	"leave": {local: func(p *page, _ arguments) {

@@ -332,14 +332,15 @@ func TestOnlyOneTabBootstraps(t *testing.T) {
 func TestLastRoom(t *testing.T) {
 	d := opened(t, name(t))
 	a, b := Room{ID: "a", Link: "link a", Made: true, Used: 10}, Room{ID: "b", Link: "link b", Made: true, Used: 20.5}
+	a.Application, b.Application = applicationMark, applicationMark
 	for _, r := range []Room{a, b} {
-		if last, err := d.LastRoomOr(r); err != nil || last != a {
+		if last, err := d.LastRoomOr(r, diaryPage); err != nil || last != a {
 			t.Errorf("last room %+v, %v", last, err)
 		}
 	}
 	used(t, d, b)
 	used(t, d, Room{ID: "c", Link: "a room of others", Used: 30})
-	if last, err := d.LastRoomOr(a); err != nil || last != b {
+	if last, err := d.LastRoomOr(a, diaryPage); err != nil || last != b {
 		t.Errorf("last room %+v, %v", last, err)
 	}
 }
@@ -351,7 +352,7 @@ func TestDeviceIDIsStoredOnceAndNotListedAsARoom(t *testing.T) {
 			t.Errorf("the device is %v, %v", got, err)
 		}
 	}
-	if last, err := opened(t, storage).LastRoomOr(Room{ID: "r", Made: true}); last.ID != "r" || err != nil {
+	if last, err := opened(t, storage).LastRoomOr(Room{ID: "r", Made: true}, diaryPage); last.ID != "r" || err != nil {
 		t.Errorf("the last room is %+v, %v", last, err)
 	}
 }
@@ -374,7 +375,7 @@ func TestDeleteRoom(t *testing.T) {
 	store.Close()
 	tab.Close()
 	ok(t, d.DeleteRoom("r"))
-	last, err := d.LastRoomOr(Room{ID: "fresh", Made: true})
+	last, err := d.LastRoomOr(Room{ID: "fresh", Made: true}, diaryPage)
 	if count("r") != 0 || count("s") != 1 || last.ID != "fresh" || err != nil {
 		t.Errorf("%d servers are left, and %d of another room; the last room is %+v, %v",
 			count("r"), count("s"), last, err)
@@ -386,11 +387,13 @@ func TestNewLink(t *testing.T) {
 	d := opened(t, name(t))
 	room := Room{ID: "a", Link: "first", Made: true, Used: 10}
 	used(t, d, room)
-	if known := used(t, d, Room{ID: "a", Link: "of a stranger", Used: 20}); known != (Room{ID: "a", Link: "first", Made: true, Used: 20}) {
+	want := Room{ID: "a", Link: "first", Made: true, Application: applicationMark, Used: 20}
+	if known := used(t, d, Room{ID: "a", Link: "of a stranger", Used: 20}); known != want {
 		t.Errorf("%+v", known)
 	}
 	ok(t, d.SetLink("a", "second"))
-	if last, err := d.LastRoomOr(room); err != nil || last != (Room{ID: "a", Link: "second", Made: true, Used: 20}) {
+	want.Link = "second"
+	if last, err := d.LastRoomOr(room, diaryPage); err != nil || last != want {
 		t.Errorf("last room %+v, %v", last, err)
 	}
 }
@@ -398,7 +401,7 @@ func TestNewLink(t *testing.T) {
 // used marks a room as used, and returns the stored Room.
 func used(t *testing.T, d *Disk, room Room) Room {
 	t.Helper()
-	known, err := d.PutRoom(room)
+	known, err := d.PutRoom(room, diaryPage)
 	ok(t, err)
 	return known
 }
@@ -431,7 +434,7 @@ func TestOlderVersion(t *testing.T) {
 	next, err := open(where, schemaVersion+1)
 	ok(t, err)
 	defer next.Close()
-	if last, err := next.LastRoomOr(Room{}); err != nil || last != room {
+	if last, err := next.LastRoomOr(Room{}, diaryPage); err != nil || last != room {
 		t.Errorf("the next version has the room %+v, want %+v (%v)", last, room, err)
 	}
 	if own, _, err := next.Servers("r"); err != nil || len(own) != 1 {
@@ -541,7 +544,7 @@ func TestDamagedRecords(t *testing.T) {
 		t.put(storeRooms, map[string]any{"id": "a", "used": 1, "link": 5})
 		t.put(storeServers, map[string]any{"id": "xyz", "room": "r", "used": 1})
 	}))
-	_, err := d.LastRoomOr(Room{})
+	_, err := d.LastRoomOr(Room{}, diaryPage)
 	want(t, err, ErrDamaged)
 	_, _, err = d.Servers("r")
 	want(t, err, ErrDamaged)

@@ -72,8 +72,9 @@ func TestMigrationFromVersion2(t *testing.T) {
 		{id: id + 2, room: joined.Token(), first: 1, saves: []*raft.Save{entry(1, "a")}, last: 2},
 	})
 	d := opened(t, where)
-	room := Room{ID: made.ID(), Link: made.Fragment(), Made: true, Bootstrapper: 0xc0ffee0123456789, Used: 5}
-	if last, err := d.LastRoomOr(Room{}); err != nil || last != room {
+	room := Room{ID: made.ID(), Link: made.Fragment(), Made: true, Bootstrapper: 0xc0ffee0123456789, Used: 5,
+		Application: firstPageMark}
+	if last, err := d.LastRoomOr(Room{}, firstPage); err != nil || last != room {
 		t.Errorf("the last room is %+v, want %+v (%v)", last, room, err)
 	}
 	if known := used(t, d, Room{ID: joined.ID()}); known.Made || known.Link != joined.Fragment() {
@@ -116,7 +117,7 @@ func TestMigrationOfAGuestFromVersion2(t *testing.T) {
 	where, first, last := name(t), client.RandomRoom(), client.RandomRoom()
 	makeVersion2(t, where, []string{room2JSON(last, "c0ffee0123456789", false), room2JSON(first, "0000000000000000", false)}, nil)
 	d := opened(t, where)
-	if known, err := d.LastRoomOr(Room{}); err != nil || known.Link != last.Fragment() {
+	if known, err := d.LastRoomOr(Room{}, firstPage); err != nil || known.Link != last.Fragment() {
 		t.Errorf("the last room is %+v (%v)", known, err)
 	}
 	for _, room := range []client.Room{first, last} {

@@ -2,7 +2,6 @@ package disk
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 
 	"tabraft/raft"
@@ -18,7 +17,7 @@ type Room struct {
 	Made bool `json:"made"`
 	// Class is set if the room was created for a class, so that it is not this browser's default room.
 	Class bool `json:"class"`
-	// Application has the marks of the application that the room belongs to: see applications_js.go.
+	// Application says which kind of page the room belongs to: see default_room_js.go.
 	Application string `json:"application"`
 	// FirstPage is set if tabraft's own page has created the room. No application then takes it for its own.
 	FirstPage bool `json:"firstPage"`
@@ -30,29 +29,24 @@ type Room struct {
 	Used float64 `json:"used"`
 }
 
-// LastRoomOr returns the most recently used room that the application of fresh has created in this browser, which is
-// where the page's URL without a fragment leads. Rooms joined by invitation and rooms of classes do not count. If there
-// is none, LastRoomOr stores and returns fresh, or fails with ErrOtherApplication. Tabs that open concurrently all get
-// the same room.
-func (d *Disk) LastRoomOr(fresh Room) (last Room, err error) {
+// LastRoomOr returns the most recently used room that a page's application has created in this browser, which is where
+// a page without a room's name goes. Rooms joined by invitation and rooms of classes do not count. If there is none,
+// LastRoomOr stores and returns fresh. Tabs that open concurrently all get the same room.
+func (d *Disk) LastRoomOr(fresh Room, o Opener) (last Room, err error) {
 	err = d.run(storeRooms, func(t *tx) {
 		var known []Room
 		t.read(storeRooms, nil, &known, func() {
-			stored, err := defaultRoom(known, fresh)
-			if err != nil {
-				t.fail(err)
-				return
-			}
+			stored, found := defaultRoom(known, o)
 			last = stored
-			last.assignTo(fresh.Application)
-			if last != stored || stored == fresh {
+			if !found {
+				last = fresh
+			}
+			last.noteOpener(o)
+			if last != stored {
 				t.put(storeRooms, last)
 			}
 		})
 	})
-	if errors.Is(err, ErrOtherApplication) {
-		return Room{}, err
-	}
 	if err != nil {
 		return Room{}, fmt.Errorf("last room: %w", err)
 	}
@@ -72,17 +66,14 @@ func (d *Disk) Bootstraps(room string, id raft.ID) (bootstraps bool, err error) 
 }
 
 // PutRoom records the use of a room, and returns the stored Room. If the room is already stored, it updates only Used
-// and Application, since an old link must not replace the newest link. A zero Used keeps the stored time, and the room
-// of another application stays that one's.
-func (d *Disk) PutRoom(room Room) (known Room, err error) {
+// and Application, since an old link must not replace the newest link. A zero Used keeps the stored time.
+func (d *Disk) PutRoom(room Room, o Opener) (known Room, err error) {
 	err = d.changeRoom(room.ID, func(r *Room) {
 		if r.ID == "" {
 			*r = room
 		}
 		r.Used = cmp.Or(room.Used, r.Used)
-		if r.Application == "" || r.belongsTo(room.Application) {
-			r.assignTo(room.Application)
-		}
+		r.noteOpener(o)
 		known = *r
 	})
 	return known, err

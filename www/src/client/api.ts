@@ -415,10 +415,20 @@ export interface MachineStatus {
   present: readonly string[];
 }
 
+export interface DispatchOptions {
+  /**
+   * Makes the action wait through an outage, until it is decided or the signal aborts. It then rejects with the
+   * signal's reason, or with "uncertain" if the action has been sent and may still be applied.
+   */
+  signal?: AbortSignal | undefined;
+}
+
 /** A page's replica of a state machine. */
 export interface Machine<S, A> {
   /** The latest state that this page knows: `initial` until `ready`. */
   readonly state: S;
+  /** `state` with this page's pending actions applied. Other pages' actions can come first, so it is only a forecast. */
+  readonly expected: S;
   /** Resolves when this page has loaded the room's state. */
   readonly ready: Promise<void>;
   /** Why this replica has stopped, if it has. Its code is "outdated", "diverged", "stopped" or "failed". */
@@ -427,14 +437,20 @@ export interface Machine<S, A> {
   /**
    * Applies an action in all pages, at most once. Resolves to the resulting state once the action is committed.
    * Rejects with the error that `reduce` throws, or with "overloaded" if too many actions are pending (backpressure).
+   * In an outage it fails after 5 s, unless it has a signal.
    */
-  dispatch(action: A): Promise<S>;
+  dispatch(action: A, options?: DispatchOptions): Promise<S>;
   /**
    * Calls `fn` with the room's state once that is loaded, but never before it has returned. It calls `fn` again after
    * each change; actions that arrive together cause one call. `onError` is called if the replica stops. Returns a
    * function that unsubscribes.
    */
   subscribe(fn: (state: S) => void, onError?: (error: Error & Partial<Failure>) => void): () => void;
+  /**
+   * Calls `fn` with `expected` after each change, and so already within dispatch(). Returns a function that
+   * unsubscribes.
+   */
+  onExpected(fn: (expected: S) => void): () => void;
   /** Calls `fn` with the status in a microtask, and again after each change. Returns a function that unsubscribes. */
   onStatus(fn: (status: MachineStatus) => void): () => void;
   /** Stops this replica once its pending actions have settled. The room keeps the state. */
@@ -562,27 +578,30 @@ export interface Tabraft {
   state(): State;
   /** Fetches the current state. */
   fresh(): Promise<State>;
-  /** Resolves to the log entries from..to inclusive, at most 10,000. Entries before state().firstIndex have been
-   * compacted. */
-  log(from: number, to: number): Promise<LogEntry[]>;
-  /** Resolves to this server's copy of the key-value store. Unlike get() it may be stale. It includes this page's
-   * acknowledged writes, except one that took 5 s or more. It does not wait until the room has admitted the page, so
-   * a new page may find no keys. */
+  /** Resolves to the log entries from..to inclusive, at most 10,000, and by default the latest ones. Entries before
+   * state().firstIndex have been compacted. */
+  log(from?: number, to?: number): Promise<LogEntry[]>;
+  /** Resolves to this server's copy of the key-value store. Unlike get() it may be stale, but the first call waits
+   * until the copy has caught up. In a paused room it gives the stored copy, after up to 5 s. It rejects if the server
+   * is stopped, or is not admitted in that time.
+   *
+   * The copy includes this page's acknowledged writes, except one that took 5 s or more. */
   entries(): Promise<Record<string, string>>;
   /** Resolves to the room's keys, machines, locks and voters, for debugging. It reads this server's copy, so it needs
    * no quorum and changes nothing. */
   inspect(): Promise<Inspection>;
   /** Calls `fn` with all entries whose keys start with `prefix`: once this server has them, and when they have
    * changed. It shows states and may merge changes, so a key that exists briefly may never appear. An updateAll()
-   * appears atomically. When another history replaces the page's, `replaced` is the previous one's archive. Returns a
+   * appears atomically. When another history replaces the page's, `replaced` is the previous one's archive. `stale` is
+   * true if the copy may be old, as in a returning page; `fn` is then called again once it has caught up. Returns a
    * function that unsubscribes. */
-  watch(prefix: string, fn: (entries: Record<string, string>, replaced?: Kept) => void): () => void;
+  watch(prefix: string, fn: (entries: Record<string, string>, replaced: Kept | undefined, stale: boolean) => void): () => void;
   /** After the first call, passes only the changed keys, with `null` for deleted ones. The cost of a change is
    * independent of the number of keys. */
-  watch(prefix: string, fn: (changes: Record<string, string | null>, replaced?: Kept) => void, options: { changes: true }): () => void;
-  /** The same as the first form, without `replaced`. */
+  watch(prefix: string, fn: (changes: Record<string, string | null>, replaced: Kept | undefined, stale: boolean) => void, options: { changes: true }): () => void;
+  /** The same as the first form, without `replaced` and `stale`. */
   watch(prefix: string, fn: (entries: Record<string, string>) => void): () => void;
-  /** The same as the second form, without `replaced`. */
+  /** The same as the second form, without `replaced` and `stale`. */
   watch(prefix: string, fn: (changes: Record<string, string | null>) => void, options: { changes: true }): () => void;
   /** Calls `fn` for each event of this kind. Returns a function that unsubscribes. */
   on<K extends keyof Events>(kind: K, fn: (event: Events[K]) => void): () => void;
@@ -623,7 +642,8 @@ export interface Tabraft {
    * once the room has stored the request, so without a leader the call takes longer, or fails with `no-leader`. */
   lock<T>(name: string, fn: (held: Held) => T | Promise<T>, options: { waitMs: number }): Promise<T>;
   /** Leader election: calls `fn` in one of the pages that call it. Fails over to the next if that page closes, is
-   * blocked for 10 s, or its `fn` throws, which is logged. Returns a function that resigns, as leave() does.
+   * blocked for 10 s, is hidden for 15 s while a visible one waits, or its `fn` throws, which is logged. Returns a
+   * function that resigns, as leave() does.
    *
    * A page remains leader after its `fn` has returned. */
   lead(name: string, fn: (held: Held) => unknown): () => void;
@@ -677,9 +697,9 @@ export interface Tabraft {
   /** Changes the given settings, and resolves to all of them. On tabraft's own page they apply to all tabs of the
    * browser; with join(), to this page until it reloads. */
   settings(change?: Partial<Settings>): Promise<Settings>;
-  /** Stops this page's server permanently. Unless the room's quorum is fixed, it first hands over its vote. After
-   * several calls of join(), only the last leave() stops it. It does not wait for unfinished calls, which fail with
-   * `stopped`, so await your writes first.
+  /** Stops this page's server permanently. Unless the room's quorum is fixed, it first hands over its vote, and
+   * lets another device catch up. After several calls of join(), only the last leave() stops it. It does not wait for
+   * unfinished calls, which fail with `stopped`, so await your writes first.
    *
    * With `handOver`, a leader also transfers its leadership. */
   leave(): Promise<void>;
@@ -707,17 +727,17 @@ export interface Options {
    * Who votes. "fixed" gives every tab a vote, up to five, so a room stops when half of them have gone.
    * With "dynamic", an odd number of the devices that are present vote, and the room continues as guests leave one
    * after another. With "host", only the device that created the room votes: the room pauses while it is away, and
-   * always resumes when it returns. With one voter, a write is acknowledged when only that device has it.
+   * always resumes when it returns. A sole voter acknowledges a write once a second device has it, if one keeps up.
    *
    * The room keeps the value that its creator's browser passed last. Other browsers follow the room. A room that is
    * created without it is "fixed" until a second device connects, and "host" from then on.
    */
   quorum?: "fixed" | "dynamic" | "host" | undefined;
   /**
-   * The application's name, under which this browser stores its rooms. Another name starts without them. The default is
-   * "tabraft", in which join() rejects with "invalid" if the only room to reopen may be another application's.
+   * The application's name, under which this browser stores its rooms. Another name starts without them. An application
+   * that has run without this option keeps its users' rooms with "tabraft".
    */
-  storage?: string | undefined;
+  storage: string;
   /** URL of tab.wasm, the server's program. Needed only if the bundler does not copy that file. */
   program?: string | URL | undefined;
 }
@@ -727,14 +747,14 @@ export interface Options {
  * server per room, and further calls return the same object. Such a call rejects with "invalid" if it passes a
  * `signal`, `quorum` or `program` that differs from the running server's.
  */
-export declare function join(options?: Options): Promise<Tabraft>;
+export declare function join(options: Options): Promise<Tabraft>;
 
 /**
  * Deletes this browser's data and key of the room with this invite link; other devices keep theirs. It rejects with
  * "taken" while a page of this browser has the room open, so call leave() first. The options `storage` and `program`
  * default to those that this page has passed to join().
  */
-export declare function deleteRoom(link: string, options?: Options): Promise<void>;
+export declare function deleteRoom(link: string, options?: Partial<Options>): Promise<void>;
 
 /** The configuration that a page passes to its server: see wasm/tab/open_js.go. */
 export interface Page {
@@ -751,8 +771,6 @@ export interface Page {
   recovers?: boolean;
   /** See Options.storage. */
   storage: string;
-  /** The marks of the page's application: see application.ts. */
-  application?: string;
   quorum?: Options["quorum"];
   settings: Partial<Settings>;
   /** Restricts extra servers to a freshly opened page that finds nobody. */

@@ -164,15 +164,17 @@ test("a large store arrives in parts, and is delivered only when complete", asyn
   client.watch("", (entries) => seen.push(entries));
   const entries = client.entries();
   await Promise.resolve();
+  receive({ answers: [{ id: 2, index: 1 }] }); // the read that entries() waits for
+  await new Promise(setImmediate);
   receive({
     map: { of: [{ id: 1, all: true, values: { a: "1" } }], more: true },
-    answers: [{ id: 2, result: { a: "1" }, more: true }],
+    answers: [{ id: 3, result: { a: "1" }, more: true }],
   });
   receive({ map: { of: [{ id: 1, all: true, values: { b: "2" } }], more: true } });
   assert.deepEqual(seen, []);
   receive({
     map: { of: [{ id: 1, all: true, values: { c: "3" } }] },
-    answers: [{ id: 2, result: { b: "2", c: "3" } }],
+    answers: [{ id: 3, result: { b: "2", c: "3" } }],
   });
   assert.deepEqual(seen, [{ a: "1", b: "2", c: "3" }]);
   assert.deepEqual(await entries, { a: "1", b: "2", c: "3" });
@@ -268,11 +270,28 @@ test("a resumed page reads its copy only after its new server has caught up, or 
   for (const result of [{ index: 7 }, { code: "no-leader" }]) {
     batches.length = 0;
     client.open((batch) => void batches.push(JSON.parse(batch)), true);
-    client.entries().catch(() => {});
     await second();
     assert.deepEqual(names(), ["get"]);
     await answer(result);
-    assert.deepEqual(names(), ["get", "watch", "entries"]);
+    assert.deepEqual(names(), ["get", "watch"]);
+  }
+});
+
+test("entries() waits for one read at each new server", async (t) => {
+  const { client, batches, answer } = setUpWithTimers(t);
+  for (let server = 0; server < 2; server++) {
+    batches.length = 0;
+    client.open((batch) => void batches.push(JSON.parse(batch)));
+    const first = client.entries();
+    await answer({ index: 7 });
+    await answer({ result: { a: "1" } });
+    const second = client.entries();
+    await answer({ result: { a: "2" } });
+    assert.deepEqual([await first, await second], [{ a: "1" }, { a: "2" }]);
+    assert.deepEqual(
+      batches.map(([, name]) => name),
+      ["get", "entries", "entries"],
+    );
   }
 });
 

@@ -17,6 +17,7 @@ import type {
   Tabraft,
   Updated,
 } from "./api";
+import { Freshness } from "./freshness";
 import { inspect } from "./inspect";
 import { lead, lock } from "./lock";
 import { Requests } from "../platform/requests";
@@ -24,9 +25,10 @@ import { deleteMachine } from "./machine/delete";
 import { machine, type Host, type OpenMachine } from "./machine/machine";
 import { readMachine } from "./machine/read";
 import { untilUsable } from "./next-history";
+import { checkNames } from "./options";
 import { Replacements } from "./status";
 import { failure, callGuarded, retry, toText, update, updateAll, type Server, type Update } from "./store";
-import { toSortedObject, Watches, type Changes } from "./watch";
+import { toSortedObject, Watches, type Changes, type Listener } from "./watch";
 
 /** One message from the server. */
 interface Batch {
@@ -53,6 +55,9 @@ export interface Preview {
  * second. `go generate ./wasm/cmd/tab` writes this list.
  */
 const frequent = ["apply", "commit", "message"];
+
+/** The most entries that one call of log() returns: see Log in wasm/tab. */
+const maxLogEntries = 10_000;
 
 /** How long leave() waits for the server before terminating its Worker, in milliseconds. */
 const leaveTimeout = 2000;
@@ -107,6 +112,9 @@ export class Client implements Tabraft {
   /** Local reads of a resumed page wait for this, because its new server may lack writes that the page has seen. */
   #catchingUp: Promise<unknown> | undefined;
   #watches = new Watches((name, args) => void this.#readLocally(name, args).catch(() => {}));
+  #freshness = new Freshness(this, () => this.#watches.repeat(this.#staleListeners));
+  /** The listeners of watch() whose last call said that the copy may be stale. */
+  #staleListeners = new Set<Listener>();
   /** The unfinished putWhileOpen() of each key. A later write of the key ends its retries, which would overtake it. */
   #retrying = new Map<string, Update>();
   #left = new AbortController();
@@ -165,6 +173,7 @@ export class Client implements Tabraft {
   open(post: (calls: string) => void, isResumed = false): void {
     this.#rejectPending("a new server has taken the place of the one that was asked");
     this.#post = post;
+    this.#freshness.update();
     this.#isRestarting = this.#state !== undefined;
     // The last state may be hours old, and another tab may have taken that server over.
     if (isResumed) this.#state &&= { ...this.#state, role: "stopped", leader: "" };
@@ -181,6 +190,8 @@ export class Client implements Tabraft {
     if (batch.log) this.#logTail = batch.log;
     if (batch.state) {
       this.#state = batch.state;
+      this.#freshness.update(batch.state);
+      if (this.#staleListeners.size > 0) this.#freshness.confirm();
       this.#emit("state", batch.state);
       if (this.#replacements.update(batch.state)) this.#watches.replace(this.#replacements.last!);
     }
@@ -223,7 +234,8 @@ export class Client implements Tabraft {
     return this.state();
   }
 
-  log(from = 1, to = Number.MAX_SAFE_INTEGER) {
+  async log(from?: number, to = Number.MAX_SAFE_INTEGER) {
+    from ??= Math.max(1, Math.min(to, (await this.fresh()).lastIndex) - maxLogEntries + 1);
     return this.#call("log", { from, to }) as ReturnType<Tabraft["log"]>;
   }
   /**
@@ -234,7 +246,8 @@ export class Client implements Tabraft {
       isHere = first !== undefined && first.index <= from && this.#logTail.at(-1)!.index === to;
     return isHere ? this.#logTail.slice(from - first.index) : this.log(from, to);
   }
-  entries() {
+  async entries() {
+    await this.#freshness.catchUp();
     return this.#readLocally("entries") as ReturnType<Tabraft["entries"]>;
   }
   async inspect() {
@@ -254,8 +267,9 @@ export class Client implements Tabraft {
   get(key: unknown) {
     return this.#command("get", key);
   }
-  async cas(key: unknown, old: unknown, value: unknown, { whileOpen = false } = {}): Promise<Result> {
-    if (!whileOpen) return this.#write(old == null ? "create" : "cas", key, value, old ?? "");
+  async cas(key: unknown, old: unknown, value: unknown, options: { whileOpen?: boolean } = {}): Promise<Result> {
+    checkNames("the options of cas()", options, ["whileOpen"]);
+    if (!options.whileOpen) return this.#write(old == null ? "create" : "cas", key, value, old ?? "");
     const [name, text] = [toText(key), toText(value)],
       checks = { [name]: old == null ? null : toText(old) };
     this.#retrying.delete(name);
@@ -270,8 +284,10 @@ export class Client implements Tabraft {
   updateAll(keys: unknown[], fn: Parameters<Tabraft["updateAll"]>[1]) {
     return updateAll(this.#server, keys.map(toText), fn);
   }
-  lock<T>(name: unknown, fn: (held: Held) => T | Promise<T>, { waitMs }: { waitMs?: number } = {}) {
-    return lock(this.#server, toText(name), fn, { waitMs });
+  async lock<T>(name: unknown, fn: (held: Held) => T | Promise<T>, options: { waitMs?: number } = {}) {
+    if (typeof fn !== "function") throw failure("invalid", "write lock(name, fn), or lock(name, fn, { waitMs })");
+    checkNames("the options of lock()", options, ["waitMs"]);
+    return lock(this.#server, toText(name), fn, { waitMs: options.waitMs });
   }
   lead(name: unknown, fn: (held: Held) => unknown) {
     return lead(this.#server, toText(name), fn);
@@ -354,12 +370,27 @@ export class Client implements Tabraft {
     };
   }
 
-  watch(prefix: unknown, fn: (entries: never, replaced?: Kept) => void, { changes = false } = {}): () => void {
+  watch(
+    prefix: unknown,
+    fn: (entries: never, replaced: Kept | undefined, stale: boolean) => void,
+    options: { changes?: boolean } = {},
+  ): () => void {
     if (typeof fn !== "function") throw failure("invalid", "write watch(prefix, fn), with a function");
-    return this.#watches.add(toText(prefix), (values, changed, replaced) => {
-      const entries = toSortedObject(changes ? changed : values) as never;
-      return replaced ? fn(entries, replaced) : fn(entries);
-    });
+    checkNames("the options of watch()", options, ["changes"]);
+    const { changes } = options;
+    const listener: Listener = (values, changed, replaced) => {
+      const isStale = !this.#freshness.isCurrent;
+      if (isStale) {
+        this.#staleListeners.add(listener);
+        this.#freshness.confirm();
+      } else this.#staleListeners.delete(listener);
+      fn(toSortedObject(changes ? changed : values) as never, replaced, isStale);
+    };
+    const unwatch = this.#watches.add(toText(prefix), listener);
+    return () => {
+      this.#staleListeners.delete(listener);
+      unwatch();
+    };
   }
 
   machine<S, A>(name: string, definition: Definition<S, A>): Machine<S, A> {

@@ -16,13 +16,6 @@ interface JoinArguments {
   defaults?: Record<string, string | undefined>;
 }
 
-/** Throws unless the argument is a value of Options.quorum. */
-export function checkQuorum(quorum: string | undefined): void {
-  if (quorum !== undefined && !["fixed", "dynamic", "host"].includes(quorum)) {
-    throw failure("invalid", `quorum must be "fixed", "dynamic" or "host", not ${JSON.stringify(quorum)}`);
-  }
-}
-
 /** The fragment that creates a room. The new room becomes the most recently used one. */
 export const newRoom = "#new";
 

@@ -6,6 +6,8 @@
 //
 // This runs in a Worker, because a page that is frozen within a transaction would block the other tabs.
 
+import { readDatabase, resultOf } from "./storage-database";
+
 /** The version of the database that this file understands. */
 const schemaVersion = 7;
 
@@ -53,23 +55,10 @@ async function databasesOf(storage: string): Promise<StoredLog[]> {
 
 /** Resolves to the IDs of the storage's servers. Rejects if the database is missing, or of another version. */
 async function listServers(storage: string): Promise<string[]> {
-  const opening = indexedDB.open(storage);
-  opening.onupgradeneeded = () => opening.transaction!.abort();
-  const database = await resultOf(opening);
-  try {
+  const servers = await readDatabase(storage, async (database) => {
     if (database.version !== schemaVersion) throw new Error("the storage is of another version");
-    return (await resultOf(database.transaction("servers").objectStore("servers").getAllKeys())) as string[];
-  } finally {
-    database.close();
-  }
-}
-
-function resultOf<T>(request: IDBRequest<T>): Promise<T> {
-  return new Promise((resolve, reject) => {
-    request.onsuccess = () => resolve(request.result);
-    request.onerror = (event) => {
-      event.preventDefault(); // otherwise Firefox also reports it as an error of the Worker
-      reject(request.error);
-    };
+    return resultOf(database.transaction("servers").objectStore("servers").getAllKeys());
   });
+  if (!servers) throw new Error("the storage has no database");
+  return servers as string[];
 }

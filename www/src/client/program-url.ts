@@ -14,9 +14,3 @@ export function programURL(): string | undefined {
     return undefined;
   }
 }
-
-/** Reports whether the library is a part of the application's build, and not a copy that all of a site's pages load. */
-export function isBundled(): boolean {
-  const url = programURL();
-  return !url?.endsWith(PROGRAM.slice(1)) || url.includes("/node_modules/"); // development servers do not rename it
-}

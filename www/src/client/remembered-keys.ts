@@ -1,7 +1,12 @@
 // The keys with which join({ room }) opens a room by its name. localStorage has one for each room that this browser has
 // created, or has opened by its name. Keys that a program passes are never stored, so they stay under its control.
+//
+// localStorage can be full, and loses its latest writes in a crash. The creator of a room has no invitation to fall
+// back on, so its key is also looked up in the storage's own record of the room.
 
 import type { State, Tabraft } from "./api";
+import { readDatabase, resultOf } from "./storage-database";
+import { failure } from "./store";
 import { forget, remember, rememberedAs } from "../platform/web-storage";
 
 interface RememberedKey {
@@ -15,15 +20,43 @@ const read = (item: string) => rememberedAs<RememberedKey>(item, {});
 const write = (item: string, value: RememberedKey) => remember(item, JSON.stringify(value));
 const fieldsOf = (link: string) => new URLSearchParams(link.split("#")[1]);
 
-/** Returns a room's key from an invitation in the page's address, even a damaged one, or else the remembered key. */
-export function findKey(storage: string, name: string): string | undefined {
+/** Finds a room's key in an invitation in the page's address, even a damaged one, or else in the browser. */
+export async function findKey(storage: string, name: string): Promise<string | undefined> {
   const invitation = fieldsOf(location.href),
     item = itemOf(storage, name),
-    known = read(item).key;
-  if (invitation.get("room") !== name) return known;
-  const key = invitation.get("key") ?? "";
-  if (known === undefined) write(item, { key }); // a login may follow before the page has joined
-  return key;
+    known = read(item);
+  if (invitation.get("room") === name) {
+    const key = invitation.get("key") ?? "";
+    if (known.key === undefined) write(item, { key }); // a login may follow before the page has joined
+    return key;
+  }
+  if (known.hasWorked) return known.key;
+  return (await keyOfOwnRoom(storage, name)) ?? known.key;
+}
+
+/** The fields of Room in wasm/internal/disk/rooms_js.go that tell an application's own rooms. */
+interface StoredRoom {
+  link?: string;
+  made?: boolean;
+  firstPage?: boolean;
+}
+
+/** How long another tab may block the database, in milliseconds. */
+const busyTimeout = 30_000;
+
+/** Finds the key of a room that the application has created in this browser. */
+async function keyOfOwnRoom(storage: string, name: string): Promise<string | undefined> {
+  const unreadable = (cause: string, why: unknown) =>
+    Object.assign(failure("storage", `The browser's storage cannot be read for the room's key: ${why}`), { cause });
+  const rooms = await new Promise<StoredRoom[] | undefined>((resolve, reject) => {
+    const timer = setTimeout(() => reject(unreadable("busy", "close this site's other tabs")), busyTimeout);
+    readDatabase(storage, (database) => resultOf(database.transaction("rooms").objectStore("rooms").getAll()))
+      .then(resolve, (error: unknown) => reject(unreadable("other", error)))
+      .finally(() => clearTimeout(timer));
+  });
+  const links = (rooms ?? []).filter(({ made, firstPage }) => made && !firstPage).map(({ link = "" }) => link);
+  const fields = links.map((link) => new URLSearchParams(link.replace("#", "")));
+  return fields.find((link) => link.get("room") === name)?.get("key") ?? undefined;
 }
 
 const followed = new WeakSet<Tabraft>();
@@ -59,4 +92,7 @@ export function forgetDamagedKey(storage: string, name: string, key: string): vo
 
 export function forgetKey(storage: string, name: string): void {
   forget(itemOf(storage, name));
+  // Earlier releases have stored invitations in these items, which nothing reads anymore.
+  forget(`tabraft/clicks/${storage}`);
+  forget(`tabraft/last room/${storage}`);
 }

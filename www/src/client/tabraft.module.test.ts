@@ -27,7 +27,7 @@ Object.assign(globalThis, {
   Worker: IdleWorker,
   window: page,
   location: page.location,
-  document: Object.assign(new EventTarget(), { hidden: false, scripts: [], baseURI: page.location.href }),
+  document: Object.assign(new EventTarget(), { hidden: false, baseURI: page.location.href }),
   sessionStorage: {},
 });
 const { join } = await import("./tabraft.module");
@@ -104,3 +104,35 @@ test("join() rejects if the storage hangs", async (t) => {
   await refused;
   assert.equal(IdleWorker.last.ended, true);
 });
+
+test("join() waits in a prerendered page, where no Worker starts, until the user opens it", async (t) => {
+  Object.assign(document, { prerendering: true });
+  t.after(() => Object.assign(document, { prerendering: false }));
+  let hasFailed = false;
+  const refused = assert.rejects(joinWith(t, programResponse()), { code: "storage" }).then(() => (hasFailed = true));
+  const wait = async () => {
+    for (const ms of [30_000, 2000, 0]) {
+      for (let i = 0; i < 50; i++) await settled();
+      t.mock.timers.tick(ms);
+    }
+  };
+  await wait();
+  assert.equal(hasFailed, false);
+  document.dispatchEvent(new Event("prerenderingchange"));
+  await wait();
+  await refused;
+});
+
+const badOptions: [options: unknown, message: RegExp][] = [
+  [undefined, /needs the option storage.*passes storage: "tabraft".*Only one application per origin/],
+  [{ storage: "" }, /needs the option storage/],
+  ["https://example.org/#room=a&key=b", /must be an object/],
+  [{ storage: "app", Room: "a" }, /"Room" is unknown.*Did you mean "room"/],
+  [{ storage: "app", signaling: "/" }, /Did you mean "signal"/],
+  [{ storge: "app" }, /Did you mean "storage"/],
+];
+for (const [options, message] of badOptions) {
+  test(`join() rejects the options ${JSON.stringify(options)}`, async () => {
+    await assert.rejects(join(options as never), { code: "invalid", message });
+  });
+}

@@ -6,9 +6,9 @@ import { clearTimeout, setImmediate, setTimeout } from "node:timers"; // fake ti
 import type { Page, Tabraft, Voting } from "./api";
 import { Client } from "./client";
 import { runGo, type GoRuntime } from "../platform/go";
-import { checkQuorum } from "./join";
 import type { OpenMachine } from "./machine/machine";
 import { machineFailure } from "./machine/rules";
+import { checkNames, checkQuorum, joinOptions } from "./options";
 import { failure } from "./store";
 import type { Room, RoomOptions } from "./testing-api";
 
@@ -32,7 +32,9 @@ function votersAmong(members: number, quorum: Voting["quorum"]): number {
 }
 
 export async function createRoom(options: RoomOptions = {}): Promise<Room> {
-  const { members: count = 3, quorum = "fixed" } = options && typeof options === "object" ? options : { members: NaN };
+  if (typeof options === "number") throw failure("invalid", "write createRoom({ members: 3 })");
+  checkNames("the options of createRoom()", options, ["members", ...joinOptions]);
+  const { members: count = 3, quorum = "fixed" } = options;
   checkQuorum(quorum);
   if (!Number.isInteger(count) || count < 1 || count > maxMembers) {
     throw failure("invalid", `write createRoom({ members: 3 }), with 1 to ${maxMembers} members`);

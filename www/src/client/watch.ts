@@ -32,7 +32,7 @@ interface Feed {
   /** True once the current server has sent all keys. */
   loaded: boolean;
   replaced?: Kept | undefined;
-  listeners: Set<{ listener: Listener; called: boolean }>;
+  listeners: Set<{ listener: Listener; called: boolean; isDue?: boolean }>;
 }
 
 export class Watches {
@@ -89,6 +89,14 @@ export class Watches {
     }
   }
 
+  /** Calls these listeners again, although no key has changed. */
+  repeat(listeners: ReadonlySet<Listener>): void {
+    for (const feed of [...this.#byID.values()]) {
+      for (const entry of feed.listeners) entry.isDue = listeners.has(entry.listener);
+      notify(feed, new Map());
+    }
+  }
+
   receive({ of, more }: Changes): void {
     for (const { id, all = false, values } of of) {
       const feed = this.#byID.get(id);
@@ -121,9 +129,11 @@ function notify(feed: Feed, changed: ReadonlyMap<string, string | null>): void {
   const { replaced } = feed;
   if (feed.loaded) feed.replaced = undefined;
   for (const entry of [...feed.listeners]) {
-    const { listener, called } = entry;
-    if (!feed.loaded || !feed.listeners.has(entry) || (called && changed.size === 0 && !replaced)) continue;
+    const { listener, called, isDue } = entry,
+      hasNews = !called || isDue || changed.size > 0 || replaced !== undefined;
+    if (!feed.loaded || !feed.listeners.has(entry) || !hasNews) continue;
     entry.called = true;
+    entry.isDue = false;
     callGuarded(() => listener(feed.values, called ? changed : feed.values, replaced));
   }
 }

@@ -47,9 +47,18 @@ for (const block of document.querySelectorAll<HTMLElement>("main :is(pre, table)
 
 for (const link of document.querySelectorAll<HTMLAnchorElement>("main a[href*='examples/'][href$='.html']")) {
   const run = button("Run in two frames", () => {
-    const frames = [1, 2].map((n) => h("iframe", { src: link.href, title: `${link.textContent}, frame ${n}` }));
-    (link.closest("p, li, table") ?? link).after(h("div", { class: "frames" }, ...frames));
+    const frame = (n: number, src: string) => h("iframe", { src, title: `${link.textContent}, frame ${n}` }),
+      first = frame(1, `${link.href}?room=new`),
+      frames = h("div", { class: "frames" }, first);
+    (link.closest("p, li, table") ?? link).after(frames);
     run.remove();
+    // Once the first frame has joined, its address names its room.
+    const timer = setInterval(() => {
+      const status = first.contentDocument?.querySelector("[role=status]")?.textContent ?? "Connecting…";
+      if (status === "Connecting…") return;
+      clearInterval(timer);
+      frames.append(frame(2, first.contentWindow!.location.href));
+    }, 100);
   });
   link.after(" ", run);
 }

@@ -55,7 +55,6 @@ export async function boot(report: BootReport): Promise<void> {
   const page = {
     signal: signalAddress(),
     storage: "tabraft",
-    application: `${location.pathname} tabraft`,
     base: location.origin + location.pathname,
     fragment: location.hash,
     settings: storedSettings(),

@@ -73,7 +73,12 @@ function releaseCalls() {
   heldCalls = undefined;
 }
 
-const cluster = await join({ signal, quorum, ...Object.fromEntries(new URLSearchParams(location.hash.slice(1))) });
+const cluster = await join({
+  storage: "library",
+  signal,
+  quorum,
+  ...Object.fromEntries(new URLSearchParams(location.hash.slice(1))),
+});
 const { device } = cluster.state();
 let isRunning = true,
   isRecording = true,

@@ -11,6 +11,18 @@ export async function roomOf(t, members = 3, quorum = "fixed") {
   return room;
 }
 
+/** Resolves to a room whose first member is the only voter, so that the second can be away at any time. */
+export async function hostAndGuest(t) {
+  const room = await roomOf(t, 2, "host");
+  return [room, ...room.members];
+}
+
+/** Resolves when a member knows that it has lost its room. */
+export const cutOffSeenBy = (member) =>
+  new Promise((resolve) => {
+    const stop = member.on("state", ({ waiting }) => waiting && (stop(), resolve()));
+  });
+
 export const failureOf = (machine) =>
   new Promise((resolve) => {
     machine.subscribe(() => {}, resolve);
@@ -31,3 +43,10 @@ export const stored = (member, name, holds) =>
 /** Resolves when a member has a snapshot of a machine that includes the action with the number seq. */
 export const snapshotAfter = (member, seq, name = "m") =>
   stored(member, name, ({ snapshot }) => snapshot && JSON.parse(snapshot).seq >= seq);
+
+/** Resolves when a member has a snapshot with the action seq, and no entries. */
+export const trimmedAfter = (member, seq) =>
+  stored(member, "m", (keys) => {
+    const hasEntries = Object.keys(keys).some((key) => /^log\/\d/.test(key));
+    return keys.snapshot && JSON.parse(keys.snapshot).seq >= seq && !hasEntries;
+  });

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { failureOf, list, roomOf, snapshotAfter, stored } from "./helpers.js";
+import { failureOf, hostAndGuest, list, roomOf, snapshotAfter, stored } from "./helpers.js";
 
 /** Delays the messages from a member's server, as a blocked page does. Returns a function that delivers them. */
 function block(member) {
@@ -16,12 +16,6 @@ function block(member) {
     }
     member.receive = receive;
   };
-}
-
-/** Resolves to a room whose first member is the only voter, so that the second can be away at any time. */
-async function hostAndGuest(t) {
-  const room = await roomOf(t, 2, "host");
-  return [room, ...room.members];
 }
 
 test("updateAll() reads after the earlier writes of its page, and checks its keys", async (t) => {

@@ -3,7 +3,7 @@
 import { cleanup, fireEvent, render, waitFor, within } from "@testing-library/react";
 import { RoomProvider } from "tabraft/react";
 import { createRoom } from "tabraft/testing";
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, expect, test } from "vitest";
 import { Title } from "./title.jsx";
 
 const until = (check) => waitFor(check, { timeout: 20_000 });
@@ -32,36 +32,38 @@ function type(field, text) {
   for (const letter of text) fireEvent.change(field, { target: { value: field.value + letter } });
 }
 
-const save = (field) => fireEvent.submit(field.form);
 const shows = (field, text) => until(() => expect(field.value).toBe(text));
+const says = (field, text) => until(() => expect(field.nextSibling.textContent).toBe(text));
 
-test("no letter is lost, and the field follows the room again after a save", async () => {
+test("no letter is lost, and the field follows the room", async () => {
   type(mine, "Shopping for Friday");
   expect(mine.value).toBe("Shopping for Friday");
-  save(mine);
   await shows(theirs, "Shopping for Friday");
   type(theirs, " night");
-  save(theirs);
   await shows(mine, "Shopping for Friday night");
+  await says(theirs, "Saved");
 });
 
-test("neither a save in flight nor another user's save replaces what the user is typing", async () => {
-  type(mine, "Budget");
-  save(mine);
-  type(mine, " review");
-  await shows(theirs, "Budget");
-  type(theirs, "!");
-  save(theirs);
-  await until(() => expect(theirs.form.querySelector("button").disabled).toBe(true));
-  await room.settled();
-  expect(mine.value).toBe("Budget review");
+test("no keystroke is lost in 15 s without a connection", async () => {
+  const text = "Typed in a tunnel, one by one.";
+  await room.cutOff(room.members[0]);
+  for (const letter of text) {
+    type(mine, letter);
+    await new Promise((resolve) => void setTimeout(resolve, 15_000 / text.length));
+  }
+  expect([mine.value, theirs.value]).toEqual([text, ""]);
+  await says(mine, "Saving…");
+  await room.heal();
+  await shows(theirs, text);
+  await says(mine, "Saved");
 });
 
-test("a failed save keeps the draft", async () => {
-  const alert = vi.spyOn(window, "alert").mockImplementation(() => {});
-  type(mine, "Budget");
+test("an edit waits while the page's server is stopped, and fails when the page leaves", async () => {
   await room.stop(room.members[0]);
-  save(mine);
-  await until(() => expect(alert).toHaveBeenCalled());
-  expect(mine.value).toBe("Budget");
+  type(mine, "B");
+  await room.start(room.members[0]);
+  await shows(theirs, "B");
+  await room.members[0].leave();
+  type(mine, "u");
+  await says(mine, "Not confirmed");
 });

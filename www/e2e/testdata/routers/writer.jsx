@@ -1,11 +1,11 @@
-// A page that writes in all the ways that a navigation could misdirect. router_walk_test.go drives it as window.writer.
+// A page that writes in all the ways that a navigation could misdirect. router_guide_test.go drives it as window.writer.
 
 "use client";
 
 import { useEffect, useRef } from "react";
 import { useCluster, useMachine } from "tabraft/react";
 
-const rules = { initial: [], reduce: (items, item) => [...items, item] };
+const rules = { version: 1, initial: [], reduce: (items, item) => [...items, item] };
 const writes = [];
 
 /** Returns the name of the room in the address, or "". */
@@ -23,16 +23,12 @@ function write(kind, send, effect) {
   return text;
 }
 
-/** If `followsAddress` is set, each render checks the room of the hooks. */
-export function Writer({ followsAddress }) {
+export function Writer() {
   const [, dispatch, , machine] = useMachine("items", rules),
     [, cluster, , keys] = useCluster("item/"),
     put = (text) => cluster.put(`item/${text}`, ""),
     room = cluster?.state().room.name,
     hasPut = useRef(false);
-  if (followsAddress && (machine.ready || keys.ready) && ![room, ""].includes(roomInAddress())) {
-    writes.push({ text: `render at ${roomInAddress()}`, error: `ready in ${room}` });
-  }
 
   useEffect(() => {
     const text = write("effect", dispatch);

@@ -2,6 +2,7 @@
 
 import { join, type Definition, type Machine, type MachineStatus, type Options, type Tabraft } from "tabraft";
 import { Log, type Snapshot } from "../machine/log";
+import { checkDefinition } from "../machine/rules";
 import { Replacements, roomStatus, stoppedStatus, type RoomStatus } from "../status";
 import type { Handle, Source } from "./resources";
 
@@ -14,7 +15,8 @@ export function idOf(cluster: Tabraft): number {
 }
 
 type RoomView = { cluster: Tabraft; status: RoomStatus; link: string; error: Error };
-export type RoomSource = Source<RoomView, Handle & { joined: Promise<Tabraft> }>;
+export type RoomSource = Source<RoomView, RoomHandle>;
+type RoomHandle = Handle & { joined: Promise<Tabraft>; cluster?: Tabraft };
 
 export const roomSource = (key: string, options: Options, given: Tabraft | undefined): RoomSource => ({
   key,
@@ -25,6 +27,7 @@ export const roomSource = (key: string, options: Options, given: Tabraft | undef
       shown = { status: roomStatus(undefined), link: "" };
     const stopped = (why?: Error) => ({ ...shown.status, ...stoppedStatus(why) });
     const follow = (cluster: Tabraft) => {
+      handle.cluster = cluster;
       const replacements = new Replacements();
       const update = () => {
         const state = cluster.state();
@@ -44,17 +47,26 @@ export const roomSource = (key: string, options: Options, given: Tabraft | undef
       console.error(error); // for the developer, because the page shows its users only `reason`
       show({ error, status: stopped(error) });
     });
-    return { joined, close: () => void joined.then(leave).catch(() => {}) };
+    const handle: RoomHandle = { joined, close: () => void joined.then(leave).catch(() => {}) };
+    return handle;
   },
 });
 
-export const watchSource = (cluster: Tabraft, prefix: string): Source<{ items: Record<string, string> }> => ({
+type WatchView = { items: Record<string, string>; isStale: boolean };
+
+export const watchSource = (cluster: Tabraft, prefix: string): Source<WatchView> => ({
   key: JSON.stringify(["watch", idOf(cluster), prefix]),
   defer: (close) => queueMicrotask(close),
-  open: (show) => ({ close: cluster.watch(prefix, (items) => show({ items })) }),
+  open: (show) => ({ close: cluster.watch(prefix, (items, _, isStale) => show({ items, isStale })) }),
 });
 
-type MachineView<S> = { state: S; status: Partial<MachineStatus>; error: Error | undefined };
+interface MachineView<S> {
+  state: S;
+  status: Partial<MachineStatus>;
+  error: Error | undefined;
+  /** Once it has been called, each change of the expected state brings a new function, and so causes a render. */
+  readExpected: () => S;
+}
 type MachineSource<S, A> = Source<MachineView<S>, SharedMachine<S, A>> & { definition: Definition<S, A> };
 
 export const machineSource = <S, A>(
@@ -71,7 +83,7 @@ export const machineSource = <S, A>(
 
 /** The replica that components share. After the machine was deleted, it starts over once the machine exists again. */
 class SharedMachine<S, A> implements Handle {
-  dispatch!: (action: A) => Promise<S>;
+  dispatch!: Machine<S, A>["dispatch"];
   #machine: Machine<S, A> | undefined;
   /** Set while the machine is deleted. */
   #stopWaiting: (() => void) | undefined;
@@ -101,10 +113,12 @@ class SharedMachine<S, A> implements Handle {
     try {
       const machine = (this.#machine = this.cluster.machine(this.name, this.#liveDefinition()));
       this.dispatch = machine.dispatch;
+      let first: Partial<MachineView<S>> | undefined = { readExpected: this.#expectedOf(machine) };
       // The status may report `ready` before the subscriber gets the first state, so the state is passed along with it.
-      machine.onStatus((status) =>
-        this.show({ status, error: machine.error, ...(status.ready && { state: machine.state }) }),
-      );
+      machine.onStatus((status) => {
+        this.show({ status, error: machine.error, ...(status.ready && { state: machine.state }), ...first });
+        first = undefined;
+      });
       machine.subscribe(
         (state) => this.show({ state }),
         (error) => this.#failed(error),
@@ -117,6 +131,16 @@ class SharedMachine<S, A> implements Handle {
     }
   }
 
+  /** Returns the first MachineView.readExpected. Components that never call it pay nothing for it. */
+  #expectedOf(machine: Machine<S, A>): () => S {
+    let isFollowed = false;
+    return () => {
+      if (!isFollowed) machine.onExpected((expected) => this.show({ readExpected: () => expected }));
+      isFollowed = true;
+      return machine.expected;
+    };
+  }
+
   /** The machine calls the functions of the component that mounted last, so that a hot reload takes effect. */
   #liveDefinition(): Definition<S, A> {
     const { initial, version, migrate } = this.definition;
@@ -125,6 +149,7 @@ class SharedMachine<S, A> implements Handle {
       const latest = (...args: unknown[]): unknown => Reflect.apply(this.definition[call] ?? first!, undefined, args);
       return [call, typeof first === "function" ? latest : first];
     });
+    checkDefinition(this.name, this.definition);
     return { initial, version, migrate, ...Object.fromEntries(calls) } as Definition<S, A>;
   }
 
