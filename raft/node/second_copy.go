@@ -27,6 +27,16 @@ type heldResult struct {
 	result []byte
 }
 
+// DevicesChanged tells the node that Config.OnOtherDevices has a new result, which it otherwise learns a moment later.
+func (n *Node) DevicesChanged() {
+	n.call(func() {
+		if n.core.View().Role == raft.Leader {
+			n.findOtherDevices(n.now())
+			n.secondCopy.Update(n.now(), n.core)
+		}
+	}, func(error) {})
+}
+
 // findOtherDevices updates the servers that can have a second copy.
 func (n *Node) findOtherDevices(now time.Duration) {
 	conf := n.core.Configuration()

@@ -199,3 +199,26 @@ func TestFirstCallsOutlastASlowSnapshot(t *testing.T) {
 		}
 	})
 }
+
+func TestHostThatHasJustRestartedWaitsForItsGuest(t *testing.T) {
+	t.Parallel()
+	withHostAndGuest(t, view.QuorumHost, func(t *testing.T, host, guest *device) {
+		for range 5 {
+			host.close()
+			time.Sleep(time.Duration(host.p.intN(3000)) * time.Millisecond)
+			s := host.open()
+			hasCaughtUp := func() bool {
+				st := statusOf(s)
+				inc, _ := s.current()
+				return len(st.Progress) > 0 && st.Progress[0].Match == st.LastIndex && len(inc.onOtherDevices()) > 0
+			}
+			for end := time.Now().Add(time.Minute); !hasCaughtUp() && time.Now().Before(end); {
+				time.Sleep(time.Millisecond)
+			}
+			r, err := s.doSync(put("k", "v"))
+			if stored := statusOf(guest.servers()[0]).DurableIndex; err != nil || stored < r.Index {
+				t.Errorf("the write has index %d (%v), and the guest has stored %d", r.Index, err, stored)
+			}
+		}
+	})
+}
