@@ -5,10 +5,11 @@ import { failure } from "./store";
 
 /** Throws unless `given` is an object that has only the properties in `names`. */
 export function checkNames(what: string, given: unknown, names: readonly string[]): void {
-  if (typeof given !== "object" || given === null || Array.isArray(given)) {
+  // An array, a Map, a URL and an AbortSignal have other tags.
+  if (Object.prototype.toString.call(given) !== "[object Object]") {
     throw failure("invalid", `${what} must be an object with some of these: ${names.join(", ")}`);
   }
-  const unknown = Object.keys(given).find((name) => !names.includes(name));
+  const unknown = Object.keys(given as object).find((name) => !names.includes(name));
   if (unknown === undefined) return;
   const others = names.length > 1 ? ` The known ones are ${names.join(", ")}.` : "";
   throw failure("invalid", `"${unknown}" is unknown in ${what}. Did you mean "${nearest(unknown, names)}"?${others}`);

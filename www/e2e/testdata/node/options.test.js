@@ -29,6 +29,7 @@ test("arguments in the wrong place or order are refused", async (t) => {
   const calls = [
     () => member.lock("l", { waitMs: 0 }, () => {}),
     () => member.lock("l", () => {}, 1000),
+    () => member.lock("l", () => {}, AbortSignal.abort()),
     () => dispatch("a", new AbortController().signal),
     () => dispatch("a", { signal: new AbortController() }),
   ];
