@@ -56,4 +56,12 @@ func TestGameOf2d06a34fKeepsItsRooms(t *testing.T) {
 	guest.eval(`location.hash = "rules"`, nil)
 	guest.reload()
 	guest.find("main").wantText("Matches: 8. Players: 2.")
+
+	// After Back from an invitation that was pasted at the plain address, the page is in no room.
+	guest.navigate(page)
+	guest.leaveBy(fmt.Sprintf("location.href = %q", link))
+	guest.find("main").wantText("Matches: 8.")
+	guest.leaveBy("history.back()")
+	waitTrue(t, guest, "no room after Back", loadTimeout,
+		`location.search === "" && document.querySelector("button") !== null && !document.querySelector("[role=status]")`)
 }

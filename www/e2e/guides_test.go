@@ -123,6 +123,9 @@ func TestJavaScriptGuideOnTwoDevices(t *testing.T) {
 		location.assign("#help")
 	}`)
 	waitTrue(t, third, "the anchor, without a reload", spreadTimeout, "window.hasStayed === true")
+	third.leaveBy(`window.hasStayed = false, history.back()`)
+	waitTrue(t, third, "the invitation, without a reload", spreadTimeout, "window.hasStayed === true")
+	third.eval(`void (location.hash = "help")`, nil)
 	third.reload()
 	waitTrue(t, third, "the room after a reload at an anchor", gatherTimeout, isInRoom)
 
