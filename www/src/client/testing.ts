@@ -32,7 +32,7 @@ function votersAmong(members: number, quorum: Voting["quorum"]): number {
 }
 
 export async function createRoom(options: RoomOptions = {}): Promise<Room> {
-  if (typeof options === "number") throw failure("invalid", "write createRoom({ members: 3 })");
+  if (typeof options !== "object" || options === null) throw failure("invalid", "write createRoom({ members: 3 })");
   checkNames("the options of createRoom()", options, ["members", ...joinOptions]);
   const { members: count = 3, quorum = "fixed" } = options;
   checkQuorum(quorum);
