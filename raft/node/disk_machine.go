@@ -227,7 +227,7 @@ func openDatabase(m DiskMachine, store SnapshotStore, cluster uint64, st *raft.S
 	hasNoCheckpoint := len(encoded) == 0 && (err == nil || stored.Token == 0)
 	if keeper, ok := store.(databaseKeeper); ok && hasNoCheckpoint {
 		if err := keeper.KeepDatabase(); err != nil {
-			return nil, fmt.Errorf("storage failed: saving the database before its first use: %w", err)
+			return nil, err
 		}
 	}
 	if err != nil {

@@ -54,9 +54,8 @@ func (m *listOnDisk) ApplyBatch(commands []Command, checkpoint []byte) (results 
 
 func (m *listOnDisk) Reset() error { return m.Restore([]byte("{}")) }
 
-func (m *listOnDisk) Snapshot() []byte {
-	data, _ := json.Marshal(m.file) // never fails for strings and bytes
-	return data
+func (m *listOnDisk) Snapshot() ([]byte, error) {
+	return json.Marshal(m.file)
 }
 
 func (m *listOnDisk) Restore(data []byte) error {

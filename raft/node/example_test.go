@@ -26,7 +26,7 @@ func (p *poem) Apply(_ uint64, command []byte) []byte {
 	return fmt.Appendf(nil, "line %d", len(p.lines))
 }
 
-func (p *poem) Snapshot() []byte { return []byte(p.String()) }
+func (p *poem) Snapshot() ([]byte, error) { return []byte(p.String()), nil }
 
 func (p *poem) Restore(data []byte) error {
 	p.mu.Lock()

@@ -41,8 +41,9 @@ type StateMachine interface {
 	// change command. The result is copied, so it may be part of the state or of command.
 	Apply(index uint64, command []byte) []byte
 	// Snapshot returns the encoded state. The state machine must not use the bytes afterwards. No
-	// command is applied during the call: see Streamer for large states.
-	Snapshot() []byte
+	// command is applied during the call: see Streamer for large states. After an error the server keeps its log and
+	// its last snapshot, warns, and tries again later.
+	Snapshot() ([]byte, error)
 	// Restore sets the state to the result of a Snapshot, taken here or on another server. It must
 	// not keep or change data. After an error the server stops.
 	Restore(data []byte) error

@@ -66,11 +66,10 @@ func (l *list) Apply(index uint64, command []byte) []byte {
 }
 
 // Snapshot and Restore encode the commands as JSON.
-func (l *list) Snapshot() []byte {
+func (l *list) Snapshot() ([]byte, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	b, _ := json.Marshal(l.commands) // never fails for strings
-	return b
+	return json.Marshal(l.commands)
 }
 
 func (l *list) Restore(data []byte) error {

@@ -27,7 +27,7 @@ const (
 type freeMachine struct{}
 
 func (freeMachine) Apply(uint64, []byte) []byte { return nil }
-func (freeMachine) Snapshot() []byte            { return nil }
+func (freeMachine) Snapshot() ([]byte, error)   { return nil, nil }
 func (freeMachine) Restore([]byte) error        { return nil }
 
 // narrowStorage is a disk that takes byteTime for each byte of a command.

@@ -152,7 +152,7 @@ func (m *drawnMachine) work(commands ...Command) {
 }
 
 func (m *drawnMachine) Apply(_ uint64, data []byte) []byte { m.work(Command{Data: data}); return nil }
-func (m *drawnMachine) Snapshot() []byte                   { return nil }
+func (m *drawnMachine) Snapshot() ([]byte, error)          { return nil, nil }
 func (m *drawnMachine) Restore([]byte) error               { return nil }
 
 type drawnDatabase struct{ *drawnMachine }

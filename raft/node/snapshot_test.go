@@ -339,13 +339,13 @@ type slowSnapshotMachine struct {
 	all, asLeader int
 }
 
-func (m *slowSnapshotMachine) Snapshot() []byte {
+func (m *slowSnapshotMachine) Snapshot() ([]byte, error) {
 	m.all++
 	if m.node.Load().core.View().Role == raft.Leader { // safe, because the event loop is the caller
 		m.asLeader++
 	}
 	time.Sleep(200 * time.Millisecond)
-	return nil
+	return nil, nil
 }
 
 func (m *slowSnapshotMachine) Apply(uint64, []byte) []byte { return nil }

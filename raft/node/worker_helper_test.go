@@ -102,7 +102,7 @@ func (m *tunableMachine) Apply(index uint64, command []byte) []byte {
 	return result
 }
 
-func (m *tunableMachine) Snapshot() []byte {
+func (m *tunableMachine) Snapshot() ([]byte, error) {
 	time.Sleep(m.pause)
 	return m.list.Snapshot()
 }

@@ -222,7 +222,7 @@ func (o registryMachine) Apply(_ uint64, command []byte) []byte {
 	return []byte(o[name])
 }
 
-func (o registryMachine) Snapshot() []byte          { b, _ := json.Marshal(o); return b }
+func (o registryMachine) Snapshot() ([]byte, error) { return json.Marshal(o) }
 func (o registryMachine) Restore(data []byte) error { clear(o); return json.Unmarshal(data, &o) }
 
 func TestReleasedDirectoriesAndBackupOpen(t *testing.T) {

@@ -19,42 +19,30 @@ type keepingStore struct {
 	server *Server
 }
 
-// KeepDatabase writes the backup. The node calls it at the start. The file's name depends on its content, so a start
-// with another database never replaces an earlier backup.
+// KeepDatabase writes the backup. The node calls it at the start.
 func (k keepingStore) KeepDatabase() error {
-	var name string
-	var unreadable error
-	err := k.Create(func(w io.Writer) (string, error) {
-		file, sum := &watchedWriter{Writer: w}, sha256.New()
-		unreadable = compress(io.MultiWriter(file, sum), lineage.Record{}, func(w io.Writer) error {
-			return backUpUnusedMachine(w, k.server.machine)
-		})
-		if file.err != nil {
-			unreadable = nil
-			return "", file.err
-		}
-		name = fmt.Sprintf("database-%.8x.backup", sum.Sum(nil))
-		return name, unreadable
-	})
-	switch {
-	case unreadable != nil: // a new database may get its tables only from Reset
-		k.server.log.Warn("taking the database for a new one, because it has neither a checkpoint nor a snapshot",
-			"error", unreadable)
-		return nil
-	case err == nil:
-		k.server.log.Info("the database has no checkpoint, so its content was saved: if it had data, restore this backup",
-			"backup", filepath.Join(k.server.dir, name))
+	backup, err := k.server.keepState(k.SnapshotStore, "database")
+	if err != nil {
+		return fmt.Errorf("the database has no checkpoint and may have data, so it is replaced only once it has a "+
+			"backup. If it is new, create its tables when you open it. The backup has failed: %w", err)
 	}
-	return err
+	k.server.log.Info("the database has no checkpoint, so its content was saved: if it had data, restore this backup",
+		"backup", backup)
+	return nil
 }
 
-// backUpUnusedMachine writes the content of a backup, for a state that no log entry has made. Snapshot can fail only by
-// a panic.
-func backUpUnusedMachine(w io.Writer, machine node.StateMachine) (err error) {
-	defer func() {
-		if panicked := recover(); panicked != nil {
-			err = fmt.Errorf("panic: %v", panicked)
-		}
-	}()
-	return captureBackup(machine, node.ReadResult{Index: 1, Term: 1})(w)
+// keepState writes a backup of a state that no log entry has made into the server's directory, and returns its path.
+// The file's name depends on its content, so a start with another state never replaces an earlier backup.
+func (s *Server) keepState(store node.SnapshotStore, kind string) (path string, err error) {
+	var name string
+	err = store.Create(func(w io.Writer) (string, error) {
+		sum := sha256.New()
+		err := compress(io.MultiWriter(w, sum), lineage.Record{}, captureBackup(s.machine, firstEntry))
+		name = fmt.Sprintf("%s-%.8x.backup", kind, sum.Sum(nil))
+		return name, err
+	})
+	return filepath.Join(s.dir, name), err
 }
+
+// firstEntry is the position of a state that no command has made.
+var firstEntry = node.ReadResult{Index: 1, Term: 1}

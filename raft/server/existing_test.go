@@ -78,23 +78,25 @@ func TestDatabaseWithoutACheckpointIsBackedUp(t *testing.T) {
 	})
 }
 
-// tablelessDatabase gets its tables only from Reset.
-type tablelessDatabase struct{ *indexDatabase }
+// unreadableDatabase has rows, but cannot take a snapshot.
+type unreadableDatabase struct{ *indexDatabase }
 
-func (d tablelessDatabase) SnapshotStream() func(io.Writer) error {
-	if d.replaced == 0 {
-		panic("no such table")
-	}
-	return d.indexDatabase.SnapshotStream()
+var errUnreadable = errors.New("no such table")
+
+func (unreadableDatabase) SnapshotStream() func(io.Writer) error {
+	return func(io.Writer) error { return errUnreadable }
 }
 
-func TestDatabaseThatGetsItsTablesFromResetStarts(t *testing.T) {
-	tier.Long(t)
-	m := newMembers(t, 1)[0]
-	m.cfg.Machine = tablelessDatabase{&indexDatabase{}}
-	start(m)
-	m.write("green")
-	m.awaitLog("no such table")
+func TestDatabaseWhoseSnapshotFailsIsNotTakenForEmpty(t *testing.T) {
+	for _, join := range []bool{false, true} {
+		m, database := newMembers(t, 1)[0], &indexDatabase{indexes: oldRows}
+		m.cfg.Machine, m.cfg.Join = unreadableDatabase{database}, join
+		for range 2 {
+			if err := m.tryStart(); !errors.Is(err, errUnreadable) || database.replaced > 0 {
+				t.Fatalf("the start ends with %v, and the database was replaced %d times", err, database.replaced)
+			}
+		}
+	}
 }
 
 // fullStore is a store on a full disk.

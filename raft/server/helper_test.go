@@ -26,7 +26,7 @@ func (t *textMachine) Apply(_ uint64, command []byte) []byte {
 	t.is = bytes.Clone(command)
 	return t.is
 }
-func (t *textMachine) Snapshot() []byte          { return t.is }
+func (t *textMachine) Snapshot() ([]byte, error) { return t.is, nil }
 func (t *textMachine) Restore(data []byte) error { t.is = bytes.Clone(data); return nil }
 
 // logBuffer collects a server's log output.

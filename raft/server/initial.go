@@ -41,7 +41,7 @@ func (c *byteCounts) Write(data []byte) (int, error) {
 // states can have other bytes: gob does not sort a map, and a snapshot may name its server.
 func initialState(m node.StateMachine) uint64 {
 	var first, second byteCounts
-	if !isInMemory(m) || backUpUnusedMachine(&first, m) != nil || backUpUnusedMachine(&second, m) != nil {
+	if !isInMemory(m) || captureBackup(m, firstEntry)(&first) != nil || captureBackup(m, firstEntry)(&second) != nil {
 		return 0
 	}
 	if first != second {

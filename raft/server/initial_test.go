@@ -26,10 +26,10 @@ func (m *tally) Apply(_ uint64, command []byte) []byte {
 	return nil
 }
 
-func (m *tally) Snapshot() []byte {
+func (m *tally) Snapshot() ([]byte, error) {
 	var b bytes.Buffer
-	_ = gob.NewEncoder(&b).Encode(m.counts)
-	return b.Bytes()
+	err := gob.NewEncoder(&b).Encode(m.counts)
+	return b.Bytes(), err
 }
 
 func (m *tally) Restore(data []byte) error {
@@ -40,10 +40,10 @@ func (m *tally) Restore(data []byte) error {
 // streamingTally must be read through its stream.
 type streamingTally struct{ *tally }
 
-func (m streamingTally) Snapshot() []byte { panic("a Streamer's state may be too large") }
+func (m streamingTally) Snapshot() ([]byte, error) { panic("a Streamer's state may be too large") }
 
 func (m streamingTally) SnapshotStream() func(io.Writer) error {
-	frozen := m.tally.Snapshot()
+	frozen, _ := m.tally.Snapshot()
 	return func(w io.Writer) error { _, err := w.Write(frozen); return err }
 }
 
@@ -77,7 +77,8 @@ func (m *member) wantCounts(want map[string]int) {
 		if streamer, ok := m.machine.(node.Streamer); ok {
 			_ = streamer.SnapshotStream()(&b)
 		} else {
-			b.Write(m.machine.Snapshot())
+			data, _ := m.machine.Snapshot()
+			b.Write(data)
 		}
 		_ = got.Restore(b.Bytes())
 	}))
@@ -151,8 +152,9 @@ type stampedTally struct {
 	width int
 }
 
-func (m stampedTally) Snapshot() []byte {
-	return append(m.tally.Snapshot(), bytes.Repeat([]byte{byte(stamps.Add(1))}, m.width)...)
+func (m stampedTally) Snapshot() ([]byte, error) {
+	data, err := m.tally.Snapshot()
+	return append(data, bytes.Repeat([]byte{byte(stamps.Add(1))}, m.width)...), err
 }
 
 var stamps atomic.Int64

@@ -30,7 +30,7 @@ func (c *counter) Apply(_ uint64, command []byte) []byte {
 	return nil
 }
 
-func (c *counter) Snapshot() []byte          { return fmt.Append(nil, c.n) }
+func (c *counter) Snapshot() ([]byte, error) { return fmt.Append(nil, c.n), nil }
 func (c *counter) Restore(data []byte) error { _, err := fmt.Sscan(string(data), &c.n); return err }
 
 // jobs records which servers run their job.

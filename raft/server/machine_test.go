@@ -60,7 +60,12 @@ func (s *store) RestoreStream(r io.Reader) error {
 	}
 }
 
-func (s *store) Snapshot() []byte       { var b bytes.Buffer; s.SnapshotStream()(&b); return b.Bytes() }
+func (s *store) Snapshot() ([]byte, error) {
+	var b bytes.Buffer
+	err := s.SnapshotStream()(&b)
+	return b.Bytes(), err
+}
+
 func (s *store) Restore(b []byte) error { return s.RestoreStream(bytes.NewReader(b)) }
 
 type pair struct {
@@ -300,7 +305,7 @@ type hugeMachine struct {
 	size int
 }
 
-func (h *hugeMachine) Snapshot() []byte { return make([]byte, h.size) }
+func (h *hugeMachine) Snapshot() ([]byte, error) { return make([]byte, h.size), nil }
 
 func TestTooLargeStateShowsInLogAndMetrics(t *testing.T) {
 	m, machine := newMembers(t, 1)[0], &hugeMachine{size: 256<<20 + 1}

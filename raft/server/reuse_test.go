@@ -20,7 +20,7 @@ type wrapper struct {
 type stateless struct{}
 
 func (stateless) Apply(uint64, []byte) []byte { return nil }
-func (stateless) Snapshot() []byte            { return nil }
+func (stateless) Snapshot() ([]byte, error)   { return nil, nil }
 func (stateless) Restore([]byte) error        { return nil }
 
 var globalMachine textMachine

@@ -18,8 +18,9 @@ func TestEachCommandHasItsOwnDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		clock := node.NewSystemClock()
 		n, err := node.Start(node.Config{
-			ID: 1, Storage: node.NewMemoryStorage(0), Transport: node.NewMemoryNetwork(0).Port(1), Machine: kv.NewMap(),
-			Clock: clock, Rand: rand.New(rand.NewPCG(1, 1)),
+			ID: 1, Storage: node.NewMemoryStorage(0), Transport: node.NewMemoryNetwork(0).Port(1),
+			Machine: presentOnly{kv.NewMap()},
+			Clock:   clock, Rand: rand.New(rand.NewPCG(1, 1)),
 		})
 		must.Succeed(t, err)
 		defer n.Stop()

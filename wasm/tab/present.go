@@ -12,7 +12,7 @@ import "tabraft/raft/kv"
 type presentOnly struct{ *kv.Map }
 
 // Snapshot implements node.StateMachine.
-func (m presentOnly) Snapshot() []byte { return m.RedactedSnapshot() }
+func (m presentOnly) Snapshot() ([]byte, error) { return m.RedactedSnapshot(), nil }
 
 // withholdsPast implements node.Config.WithholdsPast.
 func (inc *incarnation) withholdsPast() bool {

@@ -52,8 +52,8 @@ func openServers(variant string, machines []*load.Machine, answers *load.Answers
 			cfg.ElectionTimeout = startTimeout / 50
 		}
 		n, err := node.Start(node.Config{
-			ID: id, Cluster: clusterID, Storage: c.disks[i], Transport: ports[i], Machine: machine{m}, Clock: clock,
-			Rand: rand.New(rand.NewPCG(uint64(id), 1)), Raft: cfg,
+			ID: id, Cluster: clusterID, Storage: c.disks[i], Transport: ports[i], Machine: newMachine(m),
+			Clock: clock, Rand: rand.New(rand.NewPCG(uint64(id), 1)), Raft: cfg,
 			Observer: func(e node.Event) {
 				if e.Kind == node.EventApplied {
 					m.Publish()
@@ -104,6 +104,18 @@ func (m machine) Apply(_ uint64, command []byte) []byte {
 	return nil
 }
 
-func (m machine) Snapshot() []byte { return m.State() }
+func (m machine) Snapshot() ([]byte, error) { return m.State(), nil }
 
 func (m machine) Restore(data []byte) error { return m.SetState(data) }
+
+// baseMachine is the machine for a comparison with 2d06a34f or an earlier commit, whose Snapshot has no error.
+type baseMachine struct{ machine }
+
+func (m baseMachine) Snapshot() []byte { return m.State() }
+
+func newMachine(m *load.Machine) node.StateMachine {
+	if current, ok := any(machine{m}).(node.StateMachine); ok {
+		return current
+	}
+	return any(baseMachine{machine{m}}).(node.StateMachine)
+}

@@ -15,7 +15,7 @@ import (
 type echoMachine struct{}
 
 func (echoMachine) Apply(_ uint64, command []byte) []byte { return command }
-func (echoMachine) Snapshot() []byte                      { return nil }
+func (echoMachine) Snapshot() ([]byte, error)             { return nil, nil }
 func (echoMachine) Restore([]byte) error                  { return nil }
 
 // The server that bootstraps a cluster becomes its leader on the first start.

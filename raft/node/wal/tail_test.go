@@ -125,13 +125,13 @@ func (c *counterMachine) Apply(index uint64, command []byte) []byte {
 	return nil
 }
 
-func (c *counterMachine) Snapshot() []byte {
-	return binary.BigEndian.AppendUint64(nil, c.applied.Load())
+func (c *counterMachine) Snapshot() ([]byte, error) {
+	return binary.BigEndian.AppendUint64(nil, c.applied.Load()), nil
 }
 func (c *counterMachine) Restore(data []byte) error { return c.RestoreStream(bytes.NewReader(data)) }
 
 func (c *counterMachine) SnapshotStream() func(io.Writer) error {
-	data := c.Snapshot()
+	data, _ := c.Snapshot()
 	if applied := c.applied.Load(); applied < (longLogBytes-2*tailBytes)/tailEntrySize {
 		c.t.Errorf("a snapshot is taken after %d commands, where the core has no entry to compact at", applied)
 	}

@@ -70,7 +70,7 @@ func (c *Cluster[M]) readStates() (states []*state) {
 func snapshotOf(m node.StateMachine) ([]byte, error) {
 	streamer, ok := m.(node.Streamer)
 	if !ok {
-		return m.Snapshot(), nil
+		return m.Snapshot()
 	}
 	var b bytes.Buffer
 	err := streamer.SnapshotStream()(&b)

@@ -57,16 +57,14 @@ func (q *queue) Apply(_ uint64, command []byte) []byte {
 	return []byte(job)
 }
 
-func (q *queue) Snapshot() []byte {
+func (q *queue) Snapshot() ([]byte, error) {
 	saved := queue{Jobs: q.Jobs, Next: q.Next}
 	if q.bug == "a Snapshot that forgets a field" {
 		saved.Next = 0
 	}
 	var b bytes.Buffer
-	if err := gob.NewEncoder(&b).Encode(saved); err != nil {
-		panic(err)
-	}
-	return b.Bytes()
+	err := gob.NewEncoder(&b).Encode(saved)
+	return b.Bytes(), err
 }
 
 func (q *queue) Restore(data []byte) error {
@@ -94,11 +92,11 @@ func (q *queue) Restore(data []byte) error {
 // streamingQueue is a node.Streamer, so nobody should call its Snapshot or Restore.
 type streamingQueue struct{ *queue }
 
-func (streamingQueue) Snapshot() []byte     { panic("not streamed") }
-func (streamingQueue) Restore([]byte) error { panic("not streamed") }
+func (streamingQueue) Snapshot() ([]byte, error) { panic("not streamed") }
+func (streamingQueue) Restore([]byte) error      { panic("not streamed") }
 
 func (q streamingQueue) SnapshotStream() func(io.Writer) error {
-	data := q.queue.Snapshot()
+	data, _ := q.queue.Snapshot()
 	return func(w io.Writer) error { _, err := w.Write(data); return err }
 }
 
@@ -198,7 +196,10 @@ func TestFaultsOfADatabaseFailItsTest(t *testing.T) {
 // stampedQueue has another snapshot each time.
 type stampedQueue struct{ *queue }
 
-func (q stampedQueue) Snapshot() []byte { return fmt.Append(q.queue.Snapshot(), rand.Uint64()) }
+func (q stampedQueue) Snapshot() ([]byte, error) {
+	data, err := q.queue.Snapshot()
+	return fmt.Append(data, rand.Uint64()), err
+}
 
 func (q stampedQueue) Equal(other stampedQueue) bool {
 	return q.Next == other.Next && maps.Equal(q.Jobs, other.Jobs)

@@ -37,7 +37,7 @@ func (o owners) Apply(_ uint64, command []byte) []byte {
 	return []byte(o[name])
 }
 
-func (o owners) Snapshot() []byte          { b, _ := json.Marshal(o); return b }
+func (o owners) Snapshot() ([]byte, error) { return json.Marshal(o) }
 func (o owners) Restore(data []byte) error { clear(o); return json.Unmarshal(data, &o) }
 
 func main() {

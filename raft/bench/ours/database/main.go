@@ -2,7 +2,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"io"
 
@@ -21,7 +20,7 @@ func main() {
 		}
 		s, err := server.Start(server.Config{
 			ID: uint64(cfg.ID), Servers: cfg.Servers, Listen: cfg.Listen, Dir: cfg.Dir,
-			Certificate: cfg.Certificate, Key: cfg.Key, Machine: machine{db}, Logger: node.NoLog{},
+			Certificate: cfg.Certificate, Key: cfg.Key, Machine: machine{db: db}, Logger: node.NoLog{},
 		})
 		return contender{s}, err
 	})
@@ -37,8 +36,11 @@ func (c contender) Propose(command []byte) error {
 func (c contender) Read() error { return c.server.View(func() {}) }
 func (c contender) Leads() bool { return c.server.Status().Role == raft.Leader }
 
-// machine is a node.DiskMachine and a node.Streamer.
-type machine struct{ db *boltstate.DB }
+// machine is a node.DiskMachine and a node.Streamer, so no method of the embedded interface is called.
+type machine struct {
+	node.StateMachine
+	db *boltstate.DB
+}
 
 func (m machine) ApplyBatch(commands []node.Command, checkpoint []byte) ([][]byte, error) {
 	all := make([][]byte, len(commands))
@@ -52,13 +54,3 @@ func (m machine) Checkpoint() ([]byte, error)           { return m.db.Position()
 func (m machine) Reset() error                          { return m.db.Reset() }
 func (m machine) SnapshotStream() func(io.Writer) error { return m.db.Capture() }
 func (m machine) RestoreStream(r io.Reader) error       { return m.db.Restore(r) }
-func (m machine) Restore(data []byte) error             { return m.db.Restore(bytes.NewReader(data)) }
-func (m machine) Apply(uint64, []byte) []byte           { panic("unreachable") }
-
-func (m machine) Snapshot() []byte {
-	var b bytes.Buffer
-	if err := m.db.Capture()(&b); err != nil {
-		panic(err)
-	}
-	return b.Bytes()
-}

@@ -2,7 +2,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"io"
 
@@ -16,7 +15,7 @@ func main() {
 	replica.Serve(func(cfg replica.Config, state *replica.State) (replica.Server, error) {
 		s, err := server.Start(server.Config{
 			ID: uint64(cfg.ID), Servers: cfg.Servers, Listen: cfg.Listen, Dir: cfg.Dir,
-			Certificate: cfg.Certificate, Key: cfg.Key, Machine: machine{state}, Logger: node.NoLog{},
+			Certificate: cfg.Certificate, Key: cfg.Key, Machine: machine{state: state}, Logger: node.NoLog{},
 		})
 		return contender{s}, err
 	})
@@ -32,16 +31,13 @@ func (c contender) Propose(command []byte) error {
 func (c contender) Read() error { return c.server.View(func() {}) }
 func (c contender) Leads() bool { return c.server.Status().Role == raft.Leader }
 
-// machine is a node.Streamer.
-type machine struct{ state *replica.State }
+// machine is a node.Streamer. Snapshot and Restore are never called, so it leaves them to the embedded interface, whose
+// signatures are those of the commit that it is built against.
+type machine struct {
+	node.StateMachine
+	state *replica.State
+}
 
 func (m machine) Apply(_ uint64, command []byte) []byte { m.state.Apply(command); return nil }
 func (m machine) SnapshotStream() func(io.Writer) error { return m.state.Capture() }
 func (m machine) RestoreStream(r io.Reader) error       { return m.state.Restore(r) }
-func (m machine) Restore(data []byte) error             { return m.state.Restore(bytes.NewReader(data)) }
-
-func (m machine) Snapshot() []byte {
-	var b bytes.Buffer
-	_ = m.state.Capture()(&b) // writing to a buffer cannot fail
-	return b.Bytes()
-}

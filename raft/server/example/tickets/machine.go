@@ -155,13 +155,11 @@ func (t tickets) RestoreStream(r io.Reader) error {
 // Apply is never called, because ApplyBatch takes its place.
 func (t tickets) Apply(uint64, []byte) []byte { panic("unreachable") }
 
-// Snapshot and Restore are needed only for a log without client sessions, as in a cluster that has had no command yet.
-func (t tickets) Snapshot() []byte {
+// Snapshot and Restore share the encoding of the streams, which take their place.
+func (t tickets) Snapshot() ([]byte, error) {
 	var b bytes.Buffer
-	if err := t.SnapshotStream()(&b); err != nil {
-		panic(err) // a partial snapshot would lose data
-	}
-	return b.Bytes()
+	err := t.SnapshotStream()(&b)
+	return b.Bytes(), err
 }
 
 func (t tickets) Restore(data []byte) error { return t.RestoreStream(bytes.NewReader(data)) }

@@ -56,7 +56,7 @@ func (s store) Apply(_ uint64, command []byte) []byte {
 	return []byte(before)
 }
 
-func (s store) Snapshot() []byte          { b, _ := json.Marshal(s); return b }
+func (s store) Snapshot() ([]byte, error) { return json.Marshal(s) }
 func (s store) Restore(data []byte) error { clear(s); return json.Unmarshal(data, &s) }
 
 // statusNotApplied is the HTTP status for a command that definitely was not applied.

@@ -64,12 +64,12 @@ func (m *machine) Apply(_ uint64, command []byte) []byte {
 	return binary.BigEndian.AppendUint32(nil, uint32(len(m.applied)))
 }
 
-func (m *machine) Snapshot() (data []byte) {
+func (m *machine) Snapshot() (data []byte, _ error) {
 	m.enter("Snapshot")
 	for _, number := range m.applied {
 		data = binary.BigEndian.AppendUint32(data, number)
 	}
-	return data
+	return data, nil
 }
 
 func (m *machine) Restore(data []byte) error {
@@ -88,7 +88,7 @@ func decodeHistory(data []byte) (h history) {
 type streamer struct{ *machine }
 
 func (s streamer) SnapshotStream() func(io.Writer) error {
-	data := s.Snapshot()
+	data, _ := s.Snapshot()
 	return func(w io.Writer) error {
 		time.Sleep(tick / 2) // commands are applied meanwhile
 		_, err := w.Write(data)
