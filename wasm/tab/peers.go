@@ -22,9 +22,14 @@ func (inc *incarnation) alwaysOn() []raft.ID {
 	return nil
 }
 
-// updatePeers finds the members that are peers, and records new ones. text and stored are the current value of
-// historyKey.
-func (inc *incarnation) updatePeers(st node.Status, text string, stored storedHistory) {
+// updatePeers finds the members that are peers, and records new ones.
+func (inc *incarnation) updatePeers() {
+	st := inc.node.Status()
+	if !st.Configuration.IsMember(st.ID) {
+		return
+	}
+	text, _ := inc.machine.Get(historyKey)
+	stored := decodeHistory(text, st.Cluster)
 	known := slices.Clone(stored.Peers)
 	if inc.s.cfg.Kind == signaling.KindNative {
 		known = append(known, st.ID)

@@ -12,8 +12,8 @@ func (inc *incarnation) roomChanged() {
 	}
 }
 
-// watchRoom updates the hubs, the quorum rule, the conflicts and the page's choice of server after each change, until
-// the node stops. It also does so periodically, unless the room is quiet and has no hub to poll.
+// watchRoom updates the hubs, the quorum rule, the peers, the conflicts and the page's choice of server after each
+// change, until the node stops. It also does so periodically, unless the room is quiet and has no hub to poll.
 func (inc *incarnation) watchRoom() {
 	tick := time.NewTicker(hubPollInterval)
 	defer tick.Stop()
@@ -31,6 +31,7 @@ func (inc *incarnation) watchRoom() {
 		}
 		inc.updateQuorumRule()
 		inc.keepLink()
+		inc.updatePeers()
 		inc.compareHistories()
 		inc.switchToNewerExtra()
 		inc.reads.expire(inc.s.cfg.Clock.Now())
