@@ -8,6 +8,7 @@ import (
 	"io/fs"
 
 	"tabraft/raft"
+	"tabraft/raft/node/internal/capacity"
 )
 
 // applier.go: turns snapshots and committed entries into calls of the state machine, for a worker and for Replay.
@@ -65,7 +66,7 @@ func (a *applier) executeAll(entries []raft.Entry) error {
 	var batch []outcome
 	for i := range entries {
 		batch = append(batch, outcome{entry: &entries[i]})
-		if i+1 < len(entries) && len(batch) < maxBatch && continuesBatch(&entries[i], &entries[i+1]) {
+		if i+1 < len(entries) && len(batch) < capacity.MaxBatch && continuesBatch(&entries[i], &entries[i+1]) {
 			continue
 		}
 		if err := a.execute(batch); err != nil {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/node/internal/capacity"
 	"tabraft/raft/testkit/tier"
 )
 
@@ -163,7 +164,7 @@ func TestPendingCommandsAreLimitedByBytes(t *testing.T) {
 	withWorkers(t, func(t *testing.T, c *workerCluster) {
 		c.startFree()
 		s, command := c.anyFollower(), make([]byte, maxCommand)
-		const fit = maxPendingBytes / (maxCommand + appliedOverhead)
+		const fit = capacity.MaxPendingBytes / (maxCommand + appliedOverhead)
 		c.setPartitioned(s, true)
 		refused := 0
 		for range fit + 10 {

@@ -7,23 +7,23 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/node/internal/capacity"
 )
 
 // shed.go: load shedding for a node with a worker. A committed command must be applied even if its caller has left, so
 // a burst that enters the log would keep the state machine busy long after its end. Propose therefore refuses a command
-// if the commands ahead of it will take most of the time until its context's deadline.
-//
-// apply_cost.go estimates that time for the state machine. It counts only time in which commands were applied, so a
-// restore, an election or an idle period does not raise it. It knows the cost before an overload begins, and covers the
-// commands of other servers. pipeline.go covers the disks and the network, whose capacity shows only under overload.
+// if the commands ahead of it will take most of the time until its context's deadline. Package capacity estimates
+// that time.
 
-// The expected wait may be usableQuarters of the time until a deadline. The rest is for the commit, for jitter, and for
-// the commands that other servers have accepted at the same moment.
-const usableQuarters = 3
+// These errors match ErrOverloaded in errors.Is.
+var (
+	errTooLate = &Failure{"overloaded",
+		"the commands ahead of this one would take until its deadline; it was not executed, so try again later"}
+	errPendingBytes = &Failure{"overloaded",
+		"too many bytes of commands are waiting; try again when some have been answered"}
+)
 
-// errTooLate matches ErrOverloaded in errors.Is.
-var errTooLate = &Failure{"overloaded",
-	"the commands ahead of this one would take until its deadline; it was not executed, so try again later"}
+var errorOfVerdict = [...]error{capacity.TooManyBytes: errPendingBytes, capacity.TooLate: errTooLate}
 
 // demand counts the commands that the state machine has yet to apply.
 type demand struct {
@@ -47,16 +47,16 @@ func (w *worker) publishDemand() {
 
 // accept counts a command of the given size as pending, or returns the reason why it must not enter the log. A command
 // with nothing ahead of it is always accepted, so an outdated estimate is soon corrected.
-func (w *worker) accept(ctx context.Context, size int) (admission, error) {
-	a := admission{bytes: appliedOverhead + size}
+func (w *worker) accept(ctx context.Context, size int) (capacity.Admission, error) {
+	a := capacity.Admission{Bytes: appliedOverhead + size}
 	pending := w.demand.pending.Add(1)
 	var err error
 	if deadline, has := ctx.Deadline(); has {
-		a.allowed = time.Until(deadline)
-		err = w.checkApplyTime(pending, a.allowed)
+		a.Allowed = time.Until(deadline)
+		err = w.checkApplyTime(pending, a.Allowed)
 	}
 	if err == nil {
-		err = w.pipeline.enter(&a)
+		err = errorOfVerdict[w.pipeline.Enter(&a)]
 	}
 	if err != nil {
 		w.countOutcome(err)
@@ -69,12 +69,12 @@ func (w *worker) checkApplyTime(pending int64, left time.Duration) error {
 	d := &w.demand
 	commands := d.committed.Load() + max(1, pending-d.own.Load()) // includes this one
 	w.mu.Lock()
-	wait := w.cost.timeFor(int(commands))
+	wait := w.cost.TimeFor(int(commands))
 	w.mu.Unlock()
 	switch {
 	case left <= 0:
 		return context.DeadlineExceeded
-	case commands > 1 && wait > left/4*usableQuarters:
+	case commands > 1 && wait > capacity.Usable(left):
 		return errTooLate
 	}
 	return nil
@@ -82,16 +82,16 @@ func (w *worker) checkApplyTime(pending int64, left time.Duration) error {
 
 // timedOut is called when an accepted command has missed its deadline. If most commands wait for the state machine,
 // that is no sign of a slow disk or network.
-func (w *worker) timedOut(a admission) {
+func (w *worker) timedOut(a capacity.Admission) {
 	committed := w.demand.own.Load()
 	if uncommitted := w.demand.pending.Load() - committed; uncommitted > committed {
-		w.pipeline.noteTimeout(a)
+		w.pipeline.NoteTimeout(a)
 	}
 }
 
 // finished is called once for each accepted command, with its error.
-func (w *worker) finished(a admission, err error) {
-	w.pipeline.leave(a, err == nil)
+func (w *worker) finished(a capacity.Admission, err error) {
+	w.pipeline.Leave(a, err == nil)
 	w.countOutcome(err)
 }
 

@@ -7,6 +7,8 @@ import (
 	"math"
 	"math/rand/v2"
 	"time"
+
+	"tabraft/raft/node/internal/capacity"
 )
 
 const (
@@ -33,7 +35,7 @@ func (s speed) batch(commands float64) time.Duration {
 func (s speed) capacity(deadline time.Duration) float64 {
 	commands := 1.0
 	if s.onDisk {
-		commands = min(maxBatch, math.Floor(float64(deadline/2-s.overhead)/float64(max(s.each, 1))))
+		commands = min(capacity.MaxBatch, math.Floor(float64(deadline/2-s.overhead)/float64(max(s.each, 1))))
 	}
 	return commands / max(s.batch(commands), 1).Seconds()
 }

@@ -8,11 +8,10 @@ import (
 )
 
 // worker_disk.go: what a worker does differently for a DiskMachine. It resumes at the database's checkpoint, and holds
-// back entries until they are durable. disk_machine.go has the reasons, and apply_cost.go sizes the batches.
+// back entries until they are durable. disk_machine.go has the reasons, and package capacity sizes the batches.
 
 const (
-	// A batch has at most maxBatch entries, and ends with the entry that exceeds maxBatchBytes.
-	maxBatch      = 1024
+	// A batch ends with the entry that exceeds maxBatchBytes.
 	maxBatchBytes = 4 << 20
 	// followerPause is the shortest time between two batches of a follower at which no client waits. Fewer transactions
 	// leave more of the disk to the log, for which the leader's clients do wait.
@@ -43,7 +42,7 @@ func (w *worker) loadState(cfg *Config) (raft.Stored, error) {
 // attachDatabase completes the start of a node with a DiskMachine, before its event loop runs.
 func (w *worker) attachDatabase() {
 	n, d := w.n, w.disk
-	w.cost.inBatches = true
+	w.cost.InBatches = true
 	w.pauseTimer = n.cfg.Clock.Timer(n.inbox.wakeLoop)
 	admitted := n.cfg.Admitted
 	n.cfg.Admitted = func(cluster uint64) error {

@@ -3,9 +3,9 @@ package main
 // scripted_overload.go: the mutants of the checks that protect an overloaded server.
 
 const (
-	applyCost = "node/apply_cost.go"
+	applyCost = "node/internal/capacity/cost.go"
 	logged    = "node/internal/proposal/logged.go"
-	pipeline  = "node/pipeline.go"
+	pipeline  = "node/internal/capacity/pipeline.go"
 	submit    = "node/internal/proposal/submit.go"
 	shed      = "node/shed.go"
 )
@@ -31,7 +31,7 @@ var overloadMutants = []script{
 		{"a longer latency counts as a queue", pipeline, "if a.alone || p.latency", "if p.latency"},
 	}},
 	{"node.TestPendingCommandsAreLimitedByBytes", []patch{
-		{"pending bytes without limit", pipeline, "case p.pending+a.bytes > maxPendingBytes:", "case false:"},
+		{"pending bytes without limit", pipeline, "case p.pending+a.Bytes > MaxPendingBytes:", "case false:"},
 	}},
 	{"node.TestUnsentCommandIsDroppedWhenItsCallerLeaves", []patch{
 		{"an abandoned command is sent", submit, "case p.sent == 0 && isClosed(p.Gone):", "case false:"},

@@ -1,4 +1,4 @@
-package node
+package capacity
 
 import (
 	"cmp"
@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// apply_cost.go: estimates how long the state machine will take. The estimate sizes the batches of a DiskMachine, and
-// tells shed.go which commands to refuse. The model is that a call takes
+// cost.go: estimates how long the state machine will take. The estimate sizes the batches of a DiskMachine, and tells
+// the node which commands to refuse. The model is that a call takes
 //
 //	overhead + each × commands
 //
@@ -33,6 +33,8 @@ const (
 	// leastBacklog is the size from which a batch counts as a backlog, even if it is not full.
 	leastBacklog = 16
 
+	// MaxBatch is the largest number of entries in a batch.
+	MaxBatch = 1024
 	// The commands of a small batch take batchTime, or overheadFactor times the overhead if that is more. A large batch
 	// has largeFactor times as many. Larger ones would gain little, and reads and results wait for a batch's end.
 	batchTime      = 25 * time.Millisecond
@@ -60,14 +62,14 @@ func (m costModel) of(commands int) time.Duration { return m.overhead + m.each*t
 
 // smallBatch returns the number of commands in a small batch.
 func (m costModel) smallBatch() int {
-	return int(min(max(1, max(batchTime, overheadFactor*m.overhead)/max(m.each, 1)), maxBatch))
+	return int(min(max(1, max(batchTime, overheadFactor*m.overhead)/max(m.each, 1)), MaxBatch))
 }
 
-func (m costModel) largeBatch() int { return min(largeFactor*m.smallBatch()+1, maxBatch) }
+func (m costModel) largeBatch() int { return min(largeFactor*m.smallBatch()+1, MaxBatch) }
 
-// applyCost measures the calls of the state machine.
-type applyCost struct {
-	inBatches bool // the state machine is a DiskMachine
+// Cost measures the calls of the state machine. Its methods must not be called concurrently.
+type Cost struct {
+	InBatches bool // the state machine is a DiskMachine
 	calls     int  // the number of calls so far
 	recent    [recentCalls]applyCall
 	largest   int
@@ -81,9 +83,10 @@ type applyCost struct {
 	isStale bool // model must be computed again
 }
 
-// note records a call.
-func (c *applyCost) note(call applyCall) {
-	if c.inBatches {
+// Note records a call.
+func (c *Cost) Note(commands int, took time.Duration) {
+	call := applyCall{commands, took}
+	if c.InBatches {
 		c.notePair(call)
 	}
 	c.recent[c.calls%recentCalls] = call
@@ -99,7 +102,7 @@ func (c *applyCost) note(call applyCall) {
 // notePair compares a batch with the latest one that was much smaller, so that a pause inflates at most one pair. A
 // difference counts if it is clear and comes from a backlog, or if the model has expected a clear one. Otherwise it is
 // taken for jitter: in a calm period, one slow flush of a few commands would make a burst of thousands look costly.
-func (c *applyCost) notePair(large applyCall) {
+func (c *Cost) notePair(large applyCall) {
 	for age := range min(c.calls, pairDistance) {
 		small := c.latest(age)
 		wasDisturbed := isClearlyLonger(small.took, large.took) // by a pause, or by a change of speed
@@ -107,7 +110,7 @@ func (c *applyCost) notePair(large applyCall) {
 			continue
 		}
 		m := c.estimate()
-		isBacklog := large.commands >= min(c.batchLimit(), leastBacklog)
+		isBacklog := large.commands >= min(c.BatchLimit(), leastBacklog)
 		isExpected := isClearlyLonger(m.of(large.commands), m.of(small.commands))
 		if isExpected || isBacklog && isClearlyLonger(large.took, small.took) {
 			difference := applyCall{large.commands - small.commands, max(0, large.took-small.took)}
@@ -119,21 +122,22 @@ func (c *applyCost) notePair(large applyCall) {
 
 func isClearlyLonger(a, b time.Duration) bool { return a > b*8/5 }
 
-func (c *applyCost) noteIdle() {
+// NoteIdle records that the state machine has nothing to do.
+func (c *Cost) NoteIdle() {
 	c.busy.calls, c.busy.sum, c.busy.longest, c.isStale = 0, applyCall{}, applyCall{}, true
 }
 
 // latest returns the last call, or one that is some calls older.
-func (c *applyCost) latest(age int) applyCall { return c.recent[(c.calls-1-age)%recentCalls] }
+func (c *Cost) latest(age int) applyCall { return c.recent[(c.calls-1-age)%recentCalls] }
 
-func (c *applyCost) estimate() costModel {
+func (c *Cost) estimate() costModel {
 	if c.isStale && c.calls > 0 {
 		c.model, c.isStale = c.compute(), false
 	}
 	return c.model
 }
 
-func (c *applyCost) compute() (m costModel) {
+func (c *Cost) compute() (m costModel) {
 	count, total := 0, applyCall{}
 	for ; count < min(c.calls, recentCalls) && (count < leastCalls || total.took < recentTime); count++ {
 		total = total.plus(c.latest(count))
@@ -174,9 +178,9 @@ func meanWithoutOutliers(durations []time.Duration) time.Duration {
 	return sum / time.Duration(len(durations))
 }
 
-// batchLimit returns how many entries the next call may have.
-func (c *applyCost) batchLimit() int {
-	if !c.inBatches || c.calls == 0 {
+// BatchLimit returns how many entries the next call may have.
+func (c *Cost) BatchLimit() int {
+	if !c.InBatches || c.calls == 0 {
 		return 1
 	}
 	m := c.estimate()
@@ -187,10 +191,10 @@ func (c *applyCost) batchLimit() int {
 	return min(limit, growthFactor*c.largest)
 }
 
-// timeFor returns how long the state machine will take for some commands, of which it may have begun the first.
-func (c *applyCost) timeFor(commands int) time.Duration {
+// TimeFor returns how long the state machine will take for some commands, of which it may have begun the first.
+func (c *Cost) TimeFor(commands int) time.Duration {
 	m, calls := c.estimate(), commands
-	if c.inBatches && commands > 2 {
+	if c.InBatches && commands > 2 {
 		// The running batch takes no further commands. Counting only small batches leaves room for an error in each.
 		calls = max(2, (commands-1)/m.smallBatch()+1)
 	}

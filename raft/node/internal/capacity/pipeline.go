@@ -1,4 +1,4 @@
-package node
+package capacity
 
 import (
 	"sync"
@@ -13,29 +13,34 @@ import (
 // lasts for as long as commands take clearly longer than one that has nothing ahead of it.
 
 const (
-	// maxPendingBytes limits the commands of this server's clients that have no outcome, even without deadlines.
-	maxPendingBytes = 64 << 20
+	// MaxPendingBytes limits the commands of this server's clients that have no outcome, even without deadlines.
+	MaxPendingBytes = 64 << 20
 	// The rate covers about memoryDeadlines times the deadline of the last command that has timed out, and at least
 	// leastMemory. Congestion outlasts its last sign by as much.
 	memoryDeadlines = 2
 	leastMemory     = 100 * time.Millisecond
 )
 
-// errPendingBytes matches ErrOverloaded in errors.Is.
-var errPendingBytes = &Failure{"overloaded",
-	"too many bytes of commands are waiting; try again when some have been answered"}
+// Verdict says whether a command is accepted, or why not.
+type Verdict uint8
 
-// admission describes an accepted command.
-type admission struct {
-	bytes int
-	// allowed is the time from at until its deadline. Without a deadline, both are 0.
-	allowed, at time.Duration
+const (
+	Accepted     Verdict = iota
+	TooManyBytes         // it would exceed MaxPendingBytes
+	TooLate              // the commands ahead of it would take most of the time until its deadline
+)
+
+// Admission describes an accepted command.
+type Admission struct {
+	Bytes int
+	// Allowed is the time from at until its deadline. Without a deadline, both are 0.
+	Allowed, at time.Duration
 	alone       bool // no other command was pending
 }
 
-// pipeline measures the pending commands. Any goroutine may call its methods.
-type pipeline struct {
-	clock Clock
+// Pipeline measures the pending commands. Any goroutine may call its methods.
+type Pipeline struct {
+	Now func() time.Duration
 
 	mu      sync.Mutex
 	pending int // bytes
@@ -49,42 +54,42 @@ type pipeline struct {
 	congestedUntil time.Duration
 }
 
-// enter counts a command as pending and completes its admission, or returns the reason to refuse it.
-func (p *pipeline) enter(a *admission) error {
+// Enter counts a command as pending and completes its Admission, unless it must be refused.
+func (p *Pipeline) Enter(a *Admission) Verdict {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if a.allowed > 0 {
-		a.at = p.clock.Now()
+	if a.Allowed > 0 {
+		a.at = p.Now()
 	}
 	a.alone = p.pending == 0
 	switch {
 	case a.alone:
-		p.sampledAt = p.clock.Now()
-	case p.pending+a.bytes > maxPendingBytes:
-		return errPendingBytes
-	case a.allowed > 0:
+		p.sampledAt = p.Now()
+	case p.pending+a.Bytes > MaxPendingBytes:
+		return TooManyBytes
+	case a.Allowed > 0:
 		p.sample(a.at)
 		if a.at < p.congestedUntil && p.wouldBeLate(a) {
-			return errTooLate
+			return TooLate
 		}
 	}
-	p.pending += a.bytes
-	return nil
+	p.pending += a.Bytes
+	return Accepted
 }
 
 // wouldBeLate reports whether the queue would take most of the time that the latency leaves of a command's deadline.
-func (p *pipeline) wouldBeLate(a *admission) bool {
+func (p *Pipeline) wouldBeLate(a *Admission) bool {
 	if p.finished == 0 {
 		return false
 	}
-	wait := time.Duration(float64(p.busy) * float64(p.pending+a.bytes) / float64(p.finished))
-	latency := min(p.latency, a.allowed)
-	return wait > latency+(a.allowed-latency)/4*usableQuarters
+	wait := time.Duration(float64(p.busy) * float64(p.pending+a.Bytes) / float64(p.finished))
+	latency := min(p.latency, a.Allowed)
+	return wait > latency+Usable(a.Allowed-latency)
 }
 
 // sample adds the fresh bytes to the rate. A time in which nothing has finished is added only with the next bytes, so
 // an election does not make a server refuse everything.
-func (p *pipeline) sample(now time.Duration) {
+func (p *Pipeline) sample(now time.Duration) {
 	if p.fresh == 0 {
 		return
 	}
@@ -95,42 +100,42 @@ func (p *pipeline) sample(now time.Duration) {
 	p.fresh, p.sampledAt = 0, now
 }
 
-// leave is called when a command has an outcome.
-func (p *pipeline) leave(a admission, executed bool) {
+// Leave is called when a command has an outcome.
+func (p *Pipeline) Leave(a Admission, executed bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.pending -= a.bytes
+	p.pending -= a.Bytes
 	if executed {
-		p.fresh += a.bytes
+		p.fresh += a.Bytes
 	}
 	if p.pending == 0 {
-		p.sample(p.clock.Now())
+		p.sample(p.Now())
 	}
-	if !executed || a.allowed == 0 {
+	if !executed || a.Allowed == 0 {
 		return
 	}
-	now := p.clock.Now()
+	now := p.Now()
 	took := now - a.at
 	if a.alone || p.latency == 0 || took < p.latency {
 		p.latency = took
 	}
-	if hasQueued := took > p.latency+(a.allowed-p.latency)/4; hasQueued && now < p.congestedUntil {
+	if hasQueued := took > p.latency+(a.Allowed-p.latency)/4; hasQueued && now < p.congestedUntil {
 		p.congestedUntil = now + p.memory
 	}
 }
 
-// noteTimeout begins a congestion.
-func (p *pipeline) noteTimeout(a admission) {
+// NoteTimeout begins a congestion.
+func (p *Pipeline) NoteTimeout(a Admission) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.memory = max(memoryDeadlines*a.allowed, leastMemory)
-	p.congestedUntil = p.clock.Now() + p.memory
+	p.memory = max(memoryDeadlines*a.Allowed, leastMemory)
+	p.congestedUntil = p.Now() + p.memory
 }
 
-// forget drops the measurements, because another leader has another speed and distance.
-func (p *pipeline) forget() {
+// Forget drops the measurements, because another leader has another speed and distance.
+func (p *Pipeline) Forget() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.finished, p.fresh, p.busy, p.sampledAt = 0, 0, 0, p.clock.Now()
+	p.finished, p.fresh, p.busy, p.sampledAt = 0, 0, 0, p.Now()
 	p.latency, p.congestedUntil = 0, 0
 }
