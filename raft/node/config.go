@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/node/internal/machine"
 )
 
 // Config configures a node. ID, Storage, Transport, Machine, Clock and Rand must be set.
@@ -88,7 +89,7 @@ const DefaultVoters = 5
 // Reasons for a node to stop.
 var (
 	// ErrStopped: Stop was called.
-	ErrStopped = errors.New("this server was stopped")
+	ErrStopped = machine.ErrStopped
 	// ErrRemoved: the cluster removed this server.
 	ErrRemoved = errors.New("this server was removed from the cluster")
 	// ErrRemovedAway is an ErrRemoved for a server that was removed while it was disconnected. Its user probably wants

@@ -4,6 +4,7 @@ import (
 	"hash/crc32"
 
 	"tabraft/raft"
+	"tabraft/raft/node/internal/machine"
 	"tabraft/raft/wire"
 )
 
@@ -24,9 +25,9 @@ func (w *worker) compareReplies(replies []wire.ProposalReply) {
 }
 
 // compareOwnResult takes this server's result for a command that it has proposed.
-func (w *worker) compareOwnResult(o *outcome) {
-	if o.hasResult && w.n.observed.role != raft.Leader { // a leader gets no reply
-		w.compareResult(o.entry.Index, o.result)
+func (w *worker) compareOwnResult(o *machine.Outcome) {
+	if o.HasResult && w.n.observed.role != raft.Leader { // a leader gets no reply
+		w.compareResult(o.Entry.Index, o.Result)
 	}
 }
 

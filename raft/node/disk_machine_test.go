@@ -2,9 +2,11 @@ package node
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"maps"
 	"slices"
 	"strings"
@@ -14,6 +16,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/node/internal/machine"
 	"tabraft/raft/testkit/must"
 )
 
@@ -223,11 +226,11 @@ func TestLostOrOlderDatabaseCatchesUp(t *testing.T) {
 		c.write("e")
 		s.crash()
 		c.files[1] = &beforeSnapshot
-		c.mustStartWith(errBehindTheLog, "a", "b", "c", "d", "e")
+		c.mustStartWith(machine.ErrBehindTheLog, "a", "b", "c", "d", "e")
 
 		s.crash()
 		c.files[1] = nil
-		c.mustStartWith(errNoCheckpoint, "a", "b", "c", "d", "e")
+		c.mustStartWith(machine.ErrNoCheckpoint, "a", "b", "c", "d", "e")
 		s.crash()
 		c.mustStartWith(nil, "a", "b", "c", "d", "e")
 	})
@@ -238,7 +241,7 @@ func TestDatabaseWithoutACheckpointIsEmptied(t *testing.T) {
 		c.write("a")
 		c.servers[1].crash()
 		c.files[1].Checkpoint = nil
-		c.mustStartWith(errNoCheckpoint, "a")
+		c.mustStartWith(machine.ErrNoCheckpoint, "a")
 	})
 }
 
@@ -250,7 +253,7 @@ func TestDatabaseAheadOfAnOlderDirectoryIsRebuilt(t *testing.T) {
 		c.servers[1].crash()
 		c.putBack(1, older)
 		c.beginHistory("a")
-		c.mustStartWith(errAheadOfLog, "a")
+		c.mustStartWith(machine.ErrAheadOfLog, "a")
 	})
 }
 
@@ -282,7 +285,7 @@ func TestDatabaseWithAnotherEntryThanTheLogIsRebuilt(t *testing.T) {
 		c.start(2)
 		c.start(3)
 		c.awaitLeader()
-		c.mustStartWith(errAheadOfLog, "a")
+		c.mustStartWith(machine.ErrAheadOfLog, "a")
 	})
 }
 
@@ -303,7 +306,7 @@ func TestDatabaseOfAGivenUpHistoryIsRebuilt(t *testing.T) {
 		c.write("b")
 		s.crash()
 		c.files[1] = &givenUp
-		c.mustStartWith(errOtherToken, "a", "b")
+		c.mustStartWith(machine.ErrOtherToken, "a", "b")
 	})
 }
 
@@ -322,7 +325,7 @@ func TestLaterCopyOfAResumedDatabaseIsRebuilt(t *testing.T) {
 		c.write("b")
 		s.crash()
 		c.files[1] = &givenUp
-		c.mustStartWith(errOtherToken, "a", "b")
+		c.mustStartWith(machine.ErrOtherToken, "a", "b")
 	})
 }
 
@@ -347,25 +350,25 @@ func TestDatabaseThatMayBeTheLastCopyStaysUntilThereIsALeader(t *testing.T) {
 		c.start(2)
 		c.start(3)
 		c.awaitLeader()
-		c.mustStartWith(errOtherToken, "a", "b")
+		c.mustStartWith(machine.ErrOtherToken, "a", "b")
 	})
 }
 
 func TestDatabaseOfAnotherClusterIsRefusedAndKept(t *testing.T) {
 	withDatabases(t, 1, func(t *testing.T, c *diskCluster) {
 		c.write("a")
-		foreign := databaseFile{[]string{"foreign"}, checkpoint{cluster: testCluster + 1, token: 1}.encode()}
+		foreign := databaseFile{[]string{"foreign"}, foreignCheckpoint()}
 		kept := foreign
 		c.files[2] = &kept
 		joining := c.start(2)
 		c.until("it stops", time.Second, func() bool { return joining.Err() != nil })
-		if !errors.Is(joining.Err(), errForeignDatabase) || joining.cluster != 0 {
+		if !errors.Is(joining.Err(), machine.ErrForeignDatabase) || joining.cluster != 0 {
 			t.Errorf("a server that joins stops with %v, in cluster %d", joining.Err(), joining.cluster)
 		}
 		cfg := c.servers[1].cfg
 		c.servers[1].crash()
 		c.files[1], cfg.Machine = &kept, &list{}
-		if _, err := c.startOnDisk(cfg); !errors.Is(err, errForeignDatabase) {
+		if _, err := c.startOnDisk(cfg); !errors.Is(err, machine.ErrForeignDatabase) {
 			t.Errorf("a member starts with %v", err)
 		}
 		if !slices.Equal(kept.Commands, foreign.Commands) {
@@ -385,7 +388,7 @@ func TestDamagedCheckpointIsRefused(t *testing.T) {
 			if err == nil {
 				n.Stop()
 			}
-			if !errors.Is(err, errBadCheckpoint) {
+			if !errors.Is(err, machine.ErrBadCheckpoint) {
 				t.Fatalf("with damage in byte %d, the server starts with %v", i, err)
 			}
 		}
@@ -403,8 +406,8 @@ func TestInterruptedRestoreIsRepeated(t *testing.T) {
 		<-c.start(1).Done()
 		s.crash()
 		// In a snapshot from a backup, it is even that of another cluster.
-		c.files[1].Checkpoint, c.interruptsRestore = checkpoint{cluster: testCluster + 1, token: 1}.encode(), false
-		c.mustStartWith(errInterrupted, "a")
+		c.files[1].Checkpoint, c.interruptsRestore = foreignCheckpoint(), false
+		c.mustStartWith(machine.ErrInterrupted, "a")
 	})
 }
 
@@ -450,7 +453,7 @@ func TestPowerCutNeverLeavesTheDatabaseAheadOfTheLog(t *testing.T) {
 func TestCommandThatIsRepeatedAfterARestartIsAppliedOnce(t *testing.T) {
 	withDatabases(t, 1, func(t *testing.T, c *diskCluster) {
 		s := c.servers[1]
-		repeated := append(appendStamp(nil, 2, Stamp{Session: 1, Seq: 1, Done: 1}), "a"...)
+		repeated := append(machine.AppendStamp(nil, 2, machine.Stamp{Session: 1, Seq: 1, Done: 1}), "a"...)
 		for range 2 {
 			s.call(func() {
 				_, _, err := s.core.ProposeSession(s.now(), repeated)
@@ -544,7 +547,7 @@ func TestOnlyAWorkerOrAReplayIntoANewDatabaseTakesADiskMachine(t *testing.T) {
 		c.write("b")
 		cfg := s.cfg
 		s.crash()
-		if _, err := Replay(s.storage, c.stores[1], used); err != errUsedDatabase {
+		if _, err := Replay(s.storage, c.stores[1], used); err != machine.ErrUsedDatabase {
 			t.Errorf("a replay into the server's database ends with %v", err)
 		}
 		scratch := &listOnDisk{list: &list{shared: c.history}, c: c, file: &databaseFile{}}
@@ -554,7 +557,7 @@ func TestOnlyAWorkerOrAReplayIntoANewDatabaseTakesADiskMachine(t *testing.T) {
 			t.Errorf("the replay has %q", got)
 		}
 		c.files[1] = scratch.file
-		c.mustStartWith(errOtherToken, "a", "b")
+		c.mustStartWith(machine.ErrOtherToken, "a", "b")
 		if canBootstrap {
 			n, err := Start(cfg)
 			if err == nil {
@@ -672,9 +675,15 @@ func TestLeaderReplacesItsDamagedSnapshotFromTheDatabase(t *testing.T) {
 					}
 					s.crash()
 					c.files[1] = nil
-					c.mustStartWith(errNoCheckpoint, want...) // from the new snapshot
+					c.mustStartWith(machine.ErrNoCheckpoint, want...) // from the new snapshot
 				})
 			})
 		}
 	}
+}
+
+// foreignCheckpoint returns the checkpoint of another cluster's database, with the token 1 and no entries.
+func foreignCheckpoint() []byte {
+	b := append(binary.AppendUvarint([]byte{1}, testCluster+1), 1, 0, 0, 0, 0, 1)
+	return binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b))
 }

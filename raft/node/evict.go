@@ -1,11 +1,11 @@
 package node
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/node/internal/machine"
 )
 
 // evict.go: evicts the log entries of a Streamer from memory soon after they are applied (raft.Core.Evict), so that a
@@ -29,7 +29,7 @@ const (
 
 // isStreamer reports whether the state machine is a Streamer, whose snapshots can be taken at any time and size.
 func (w *worker) isStreamer() bool {
-	_, ok := w.machine.(Streamer)
+	_, ok := w.n.cfg.Machine.(Streamer)
 	return ok
 }
 
@@ -76,53 +76,12 @@ func loadTail(storage Storage) (st raft.Stored, readEvicted func() ([]raft.Entry
 }
 
 // loadLog loads the stored state, without the older entries if the state machine is a Streamer.
-func (w *worker) loadLog(storage Storage) (st raft.Stored, err error) {
-	if _, ok := w.machine.(Streamer); !ok {
+func loadLog(storage Storage, runner *machine.Config) (st raft.Stored, err error) {
+	if _, ok := runner.Machine.(Streamer); !ok {
 		return storage.Load()
 	}
-	if st, w.readEvicted, err = loadTail(storage); st.Evicted != nil {
-		w.evicted = st.Evicted.Index
+	if st, runner.ReadEvicted, err = loadTail(storage); st.Evicted != nil {
+		runner.Evicted = st.Evicted.Index
 	}
 	return st, err
-}
-
-// queueEvicted reads the entries that follow the last applied one, and puts them at the front of the queue. It runs on
-// the worker's goroutine, which holds mu.
-func (w *worker) queueEvicted() {
-	if len(w.outcomes) > 0 { // outcomes keep their entries in memory, so wait until the loop has collected the outcomes
-		w.n.inbox.wakeLoop()
-		w.wake.Wait()
-		w.calledAt.Store(int64(w.n.now()))
-		return
-	}
-	w.mu.Unlock()
-	entries, err := w.readEvicted()
-	w.calledAt.Store(int64(w.n.now()))
-	if err != nil {
-		// The leader's snapshot may have replaced the log. If so, the event loop sets w.restores before its round ends,
-		// so wait for that round.
-		w.n.mu.Lock()
-		defer w.n.mu.Unlock()
-	}
-	w.mu.Lock()
-	switch {
-	case w.restores != nil || w.err != nil:
-	case err != nil:
-		w.err = fmt.Errorf("reading the log after entry %d: %w", w.at.Index, err)
-		w.outcomes = append(w.outcomes, outcome{err: w.err})
-		w.n.inbox.wakeLoop()
-	default:
-		if entries[len(entries)-1].Index == w.evicted {
-			w.readEvicted = nil // frees the reader's memory
-		}
-		for len(entries) > 0 && entries[0].Index <= w.resumedAt {
-			entries = entries[1:]
-		}
-		for i := range entries {
-			w.backlog.Add(int64(entrySize(&entries[i])))
-		}
-		if len(entries) > 0 {
-			w.queue = slices.Insert(w.queue, 0, entries)
-		}
-	}
 }

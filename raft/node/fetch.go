@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/node/internal/machine"
 	"tabraft/raft/wire"
 )
 
@@ -29,7 +30,7 @@ const (
 
 // fetch is a snapshot file that is being received. Only the event loop uses it.
 type fetch struct {
-	reference
+	machine.Reference
 	install raft.Message // the leader's latest InstallSnapshot that carries the reference
 	// Numbers of blocks, with written <= received <= requested.
 	written, received, requested uint64
@@ -48,14 +49,14 @@ type blockRequest struct {
 // install handles an InstallSnapshot for an external snapshot.
 func (w *worker) install(now time.Duration, m *raft.Message) error {
 	n := w.n
-	if len(m.Chunk.Data) == 0 && m.Chunk.Size == referenceSize {
+	if len(m.Chunk.Data) == 0 && m.Chunk.Size == machine.ReferenceSize {
 		return n.core.Step(now, *m) // a heartbeat
 	}
-	ref, err := decodeReference(m.LogIndex, m.Chunk.Data)
-	if err != nil || m.Chunk.Size != referenceSize {
+	ref, err := machine.DecodeReference(m.LogIndex, m.Chunk.Data)
+	if err != nil || m.Chunk.Size != machine.ReferenceSize {
 		return errors.New("the reference to its snapshot is malformed")
 	}
-	if f := w.fetch; f != nil && f.reference == ref && f.complete {
+	if f := w.fetch; f != nil && f.Reference == ref && f.complete {
 		return n.core.Step(now, *m)
 	}
 	heartbeat, chunk := *m, *m.Chunk
@@ -63,10 +64,10 @@ func (w *worker) install(now time.Duration, m *raft.Message) error {
 	if err := n.core.Step(now, heartbeat); err != nil {
 		return err
 	}
-	if v := n.core.View(); v.Term != m.Term || v.CommitIndex >= ref.index || now < w.fetchAgain {
+	if v := n.core.View(); v.Term != m.Term || v.CommitIndex >= ref.Index || now < w.fetchAgain {
 		return nil
 	}
-	if w.fetch == nil || w.fetch.reference != ref {
+	if w.fetch == nil || w.fetch.Reference != ref {
 		w.beginFetch(now, ref)
 	}
 	f := w.fetch
@@ -78,9 +79,9 @@ func (w *worker) install(now time.Duration, m *raft.Message) error {
 	return nil
 }
 
-func (w *worker) beginFetch(now time.Duration, ref reference) {
+func (w *worker) beginFetch(now time.Duration, ref machine.Reference) {
 	w.endFetch()
-	f := &fetch{reference: ref, movedAt: now, blockQueue: make(chan []byte, fetchWindow)}
+	f := &fetch{Reference: ref, movedAt: now, blockQueue: make(chan []byte, fetchWindow)}
 	w.fetch = f
 	inLoop := func(do func()) {
 		w.n.call(func() {
@@ -91,7 +92,7 @@ func (w *worker) beginFetch(now time.Duration, ref reference) {
 	}
 	w.running.Go(func() {
 		err := w.store.Create(func(file io.Writer) (string, error) {
-			return ref.name(), receiveBlocks(file, ref, f.blockQueue, func() {
+			return ref.Name(), machine.ReceiveBlocks(file, ref, f.blockQueue, func() {
 				inLoop(func() {
 					f.written++
 					w.requestBlocks(f)
@@ -102,32 +103,9 @@ func (w *worker) beginFetch(now time.Duration, ref reference) {
 	})
 }
 
-// receiveBlocks verifies and writes all blocks of a snapshot file, and calls the callback written after each block.
-func receiveBlocks(file io.Writer, want reference, blocks <-chan []byte, written func()) error {
-	got := reference{index: want.index}
-	for number := range want.blocks() {
-		block, ok := <-blocks
-		if !ok {
-			return ErrStopped
-		}
-		if err := checkBlock(want.index, number, block); err != nil {
-			return err
-		}
-		if _, err := file.Write(block); err != nil {
-			return err
-		}
-		got.add(block)
-		written()
-	}
-	if got != want {
-		return fmt.Errorf("%w: its checksum is wrong", errDamaged)
-	}
-	return nil
-}
-
 func (w *worker) requestBlocks(f *fetch) {
-	for ; f.requested < min(f.written+min(firstWindow+f.written, fetchWindow), f.blocks()); f.requested++ {
-		request := wire.Block{Index: f.index, Sum: f.sum, Number: f.requested}
+	for ; f.requested < min(f.written+min(firstWindow+f.written, fetchWindow), f.Blocks()); f.requested++ {
+		request := wire.Block{Index: f.Index, Sum: f.Sum, Number: f.requested}
 		if !w.n.cfg.Transport.Send(f.install.From, wire.AppendFetch(nil, w.n.header(), request)) {
 			return
 		}
@@ -140,7 +118,7 @@ func (w *worker) installFetched(f *fetch, err error) {
 	if err != nil {
 		w.endFetch()
 		w.fetchAgain = now + fetchTimeout
-		w.n.snapshotFailed(fmt.Errorf("receiving the snapshot up to entry %d: %w", f.index, err))
+		w.n.snapshotFailed(fmt.Errorf("receiving the snapshot up to entry %d: %w", f.Index, err))
 		return
 	}
 	f.complete = true
@@ -177,13 +155,13 @@ func (w *worker) handleBlock(now time.Duration, frame wire.Frame) {
 
 // expects reports whether b is the next block of the file being fetched, and the queue has room for it.
 func (f *fetch) expects(b wire.Block) bool {
-	sameFile := b.Index == f.index && b.Sum == f.sum
+	sameFile := b.Index == f.Index && b.Sum == f.Sum
 	return sameFile && b.Number == f.received && f.received < f.written+fetchWindow
 }
 
 // serveBlocks reads the blocks that followers request.
 func (w *worker) serveBlocks() {
-	n, buffer := w.n, make([]byte, blockSize+crcSize)
+	n, buffer := w.n, make([]byte, machine.BlockSize+machine.ChecksumSize)
 	for {
 		var q blockRequest
 		select {
@@ -191,10 +169,10 @@ func (w *worker) serveBlocks() {
 		case <-w.quit:
 			return
 		}
-		ref := reference{index: q.Index, sum: q.Sum}
-		file, err := w.store.Open(ref.name())
+		ref := machine.Reference{Index: q.Index, Sum: q.Sum}
+		file, err := w.store.Open(ref.Name())
 		if err == nil {
-			q.Data, err = readBlock(file, q.Index, q.Number, buffer)
+			q.Data, err = machine.ReadBlock(file, q.Index, q.Number, buffer)
 			file.Close()
 		}
 		frame := wire.AppendBlock(nil, q.header, q.Block)
@@ -214,20 +192,20 @@ func (w *worker) isCurrent(b wire.Block) bool {
 	if s == nil || !s.External {
 		return false
 	}
-	ref, err := decodeReference(s.Index, s.Data)
-	return err == nil && ref.index == b.Index && ref.sum == b.Sum && b.Number < ref.blocks()
+	ref, err := machine.DecodeReference(s.Index, s.Data)
+	return err == nil && ref.Index == b.Index && ref.Sum == b.Sum && b.Number < ref.Blocks()
 }
 
 // blockFailed handles a block of the latest snapshot that cannot be read. If the file is damaged, a DiskMachine has
 // the state for a new one. Any other server stops, because it could not start again with that file.
-func (w *worker) blockFailed(ref reference, err error) {
-	switch isDamaged := errors.Is(err, errDamaged) || errors.Is(err, fs.ErrNotExist); {
+func (w *worker) blockFailed(ref machine.Reference, err error) {
+	switch isDamaged := errors.Is(err, machine.ErrDamaged) || errors.Is(err, fs.ErrNotExist); {
 	case !isDamaged: // the file could not be opened, for example because too many are open
-		w.n.snapshotFailed(fmt.Errorf("sending %s: %w", ref.name(), err))
+		w.n.snapshotFailed(fmt.Errorf("sending %s: %w", ref.Name(), err))
 	case w.disk == nil:
-		w.n.end(unreadableSnapshotError(ref, err))
+		w.n.end(machine.UnreadableError(ref, err))
 	case !w.hasDamagedSnapshot():
-		w.damaged = ref.index
-		w.n.snapshotFailed(fmt.Errorf("cannot read %s, so a new one is made from the database: %w", ref.name(), err))
+		w.damaged = ref.Index
+		w.n.snapshotFailed(fmt.Errorf("cannot read %s, so a new one is made from the database: %w", ref.Name(), err))
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/node/internal/machine"
 )
 
 // Storage keeps one server's term, vote and log. Only one node uses it at a time.
@@ -34,29 +35,16 @@ type Transport interface {
 	Send(to raft.ID, frame []byte) bool
 }
 
-// StateMachine applies the log's commands. Its methods are never called concurrently.
-type StateMachine interface {
-	// Apply applies one committed command and returns the encoded result for the client: see ErrResultLost for its
-	// size. Apply must be deterministic, so the result may depend only on the commands so far. It must not keep or
-	// change command. The result is copied, so it may be part of the state or of command.
-	Apply(index uint64, command []byte) []byte
-	// Snapshot returns the encoded state. The state machine must not use the bytes afterwards. No
-	// command is applied during the call: see Streamer for large states. After an error the server keeps its log and
-	// its last snapshot, warns, and tries again later.
-	Snapshot() ([]byte, error)
-	// Restore sets the state to the result of a Snapshot, taken here or on another server. It must
-	// not keep or change data. After an error the server stops.
-	Restore(data []byte) error
-}
-
-// Upgrader is a StateMachine whose commands have several versions. It begins with version 1.
-type Upgrader interface {
-	// Upgrade is called when the cluster has decided that commands of a version may follow. That decision is a log
-	// entry, like a command, so snapshots must include the version. Each call of Node.Upgrade appends another entry, so
-	// the version may be the current one. For a version that it does not know, Upgrade must return an error. The server
-	// then stops.
-	Upgrade(version uint8) error
-}
+// The state machine and its optional abilities, which package server documents, and the store of its snapshots.
+type (
+	StateMachine  = machine.StateMachine
+	Streamer      = machine.Streamer
+	DiskMachine   = machine.DiskMachine
+	Upgrader      = machine.Upgrader
+	Command       = machine.Command
+	SnapshotStore = machine.SnapshotStore
+	SnapshotFile  = machine.SnapshotFile
+)
 
 // Clock is the source of time.
 type Clock interface {

@@ -19,9 +19,6 @@ const (
 	// and after the highest possible term there could be no election. A server that campaigns
 	// without pause needs 77 days for 2^24 elections.
 	maxTermRise = 1 << 24
-	// appliedOverhead is added to the size of each entry, for the memory that it takes besides its
-	// data.
-	appliedOverhead = 64
 )
 
 // Reasons to refuse a message.

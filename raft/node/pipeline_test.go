@@ -13,6 +13,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/node/internal/capacity"
+	"tabraft/raft/node/internal/machine"
 	"tabraft/raft/testkit/tier"
 )
 
@@ -164,7 +165,7 @@ func TestPendingCommandsAreLimitedByBytes(t *testing.T) {
 	withWorkers(t, func(t *testing.T, c *workerCluster) {
 		c.startFree()
 		s, command := c.anyFollower(), make([]byte, maxCommand)
-		const fit = capacity.MaxPendingBytes / (maxCommand + appliedOverhead)
+		const fit = capacity.MaxPendingBytes / (maxCommand + machine.EntryOverhead)
 		c.setPartitioned(s, true)
 		refused := 0
 		for range fit + 10 {

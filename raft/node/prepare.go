@@ -1,6 +1,9 @@
 package node
 
-import "tabraft/raft"
+import (
+	"tabraft/raft"
+	"tabraft/raft/node/internal/machine"
+)
 
 // prepare.go: writes most of a snapshot's save in advance. That save contains all entries after the snapshot. Commands
 // are committed while a large snapshot is written, so these entries may amount to gigabytes, and writing them at once
@@ -28,14 +31,14 @@ type Preparer interface {
 
 // prepare writes the entries after an external snapshot in advance, through Preparer. It runs on the goroutine that has
 // written the snapshot.
-func (w *worker) prepare(at ReadResult, reference []byte) {
+func (w *worker) prepare(at ReadResult, ref []byte) {
 	n := w.n
 	storage, ok := n.cfg.Storage.(Preparer)
 	if !ok {
 		return
 	}
-	snapshot := &raft.Snapshot{Index: at.Index, Term: at.Term, Data: reference, External: true}
-	for next, short := at.Index+1, 0; short < maxShortPasses && !isClosed(w.quit); snapshot = nil {
+	snapshot := &raft.Snapshot{Index: at.Index, Term: at.Term, Data: ref, External: true}
+	for next, short := at.Index+1, 0; short < maxShortPasses && !w.hasStopped(); snapshot = nil {
 		n.mu.Lock()
 		if snapshot != nil {
 			snapshot.Configuration, snapshot.ConfigurationIndex = n.core.ConfigurationAt(at.Index)
@@ -45,7 +48,7 @@ func (w *worker) prepare(at ReadResult, reference []byte) {
 		n.mu.Unlock()
 		count, bytes := 0, 0
 		for ; count < len(entries) && bytes < prepareBytes; count++ {
-			bytes += entrySize(&entries[count])
+			bytes += machine.EntrySize(&entries[count])
 		}
 		if count == len(entries) && count <= prepareEntries {
 			short++

@@ -8,6 +8,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/node/internal/capacity"
+	"tabraft/raft/node/internal/machine"
 )
 
 // shed.go: load shedding for a node with a worker. A committed command must be applied even if its caller has left, so
@@ -48,7 +49,7 @@ func (w *worker) publishDemand() {
 // accept counts a command of the given size as pending, or returns the reason why it must not enter the log. A command
 // with nothing ahead of it is always accepted, so an outdated estimate is soon corrected.
 func (w *worker) accept(ctx context.Context, size int) (capacity.Admission, error) {
-	a := capacity.Admission{Bytes: appliedOverhead + size}
+	a := capacity.Admission{Bytes: machine.EntryOverhead + size}
 	pending := w.demand.pending.Add(1)
 	var err error
 	if deadline, has := ctx.Deadline(); has {
@@ -68,9 +69,7 @@ func (w *worker) accept(ctx context.Context, size int) (capacity.Admission, erro
 func (w *worker) checkApplyTime(pending int64, left time.Duration) error {
 	d := &w.demand
 	commands := d.committed.Load() + max(1, pending-d.own.Load()) // includes this one
-	w.mu.Lock()
-	wait := w.cost.TimeFor(int(commands))
-	w.mu.Unlock()
+	wait := w.runner.TimeFor(int(commands))
 	switch {
 	case left <= 0:
 		return context.DeadlineExceeded

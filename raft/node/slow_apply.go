@@ -56,7 +56,8 @@ type applyWatch struct {
 // rounds often enough.
 func (w *worker) checkSlowApply(now time.Duration) {
 	n, a := w.n, &w.n.applyWatch
-	if w.awaitsLeader() {
+	activity := w.runner.Activity()
+	if activity.AwaitsLeader {
 		return
 	}
 	for len(a.unapplied) > 0 && a.unapplied[0].index <= n.applied {
@@ -65,15 +66,15 @@ func (w *worker) checkSlowApply(now time.Duration) {
 	if w.queuedTo > n.applied && now-a.sampledAt >= sampleInterval && len(a.unapplied) < maxSamples {
 		a.unapplied, a.sampledAt = append(a.unapplied, commitSample{w.queuedTo, now}), now
 	}
-	a.since = time.Duration(w.calledAt.Load())
+	a.since = activity.CalledAt
 	if len(a.unapplied) > 0 {
 		a.since = min(a.since, a.unapplied[0].at)
 	}
-	snapshot := w.restoring.Load()
-	hangs := time.Duration(w.calledAt.Load()) <= now-slowApply
+	snapshot := activity.Restoring
+	hangs := activity.CalledAt <= now-slowApply
 	if snapshot != nil {
 		a.loadedAt = n.observed.commit
-		hangs = time.Duration(w.readAt.Load()) <= now-stalledRestore
+		hangs = activity.ReadAt <= now-stalledRestore
 	}
 	replayEnd := max(w.replayEnd, a.loadedAt)
 	loads := !hangs && (snapshot != nil || n.applied < replayEnd)
@@ -82,7 +83,7 @@ func (w *worker) checkSlowApply(now time.Duration) {
 	case slow && !a.slow && loads:
 		a.slow, a.loading, a.index = true, true, n.applied+1
 		if snapshot != nil {
-			n.emit(Event{Kind: EventLoading, Index: snapshot.Index, Size: int(snapshot.size)})
+			n.emit(Event{Kind: EventLoading, Index: snapshot.Index, Size: int(snapshot.Size)})
 		} else {
 			n.emit(Event{Kind: EventLoading, Index: replayEnd})
 		}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/node/internal/machine"
 	"tabraft/raft/testkit/must"
 )
 
@@ -133,7 +134,7 @@ type slowReader struct {
 func (m slowReader) RestoreStream(r io.Reader) error {
 	var data strings.Builder
 	for {
-		_, err := io.CopyN(&data, r, blockSize)
+		_, err := io.CopyN(&data, r, machine.BlockSize)
 		time.Sleep(m.pause)
 		if err != nil {
 			return m.Restore([]byte(data.String()))
@@ -156,7 +157,7 @@ func TestSlowStartIsReportedAsAHangOnlyWithoutProgress(t *testing.T) {
 		withWorkers(t, func(t *testing.T, c *workerCluster) {
 			c.form(1)
 			s, got := c.leader(), ""
-			c.mustProposeAll(s, strings.Repeat("x", blockSize), 3)
+			c.mustProposeAll(s, strings.Repeat("x", machine.BlockSize), 3)
 			c.mustSnapshot(s)
 			c.mustProposeAll(s, "in the log", 10)
 			time.Sleep(2 * commitPause)

@@ -1,11 +1,5 @@
 package node
 
-import (
-	"fmt"
-
-	"tabraft/raft"
-)
-
 // upgrade.go: switches a cluster to a newer version of commands. A server that cannot decode a command must stop
 // applying the log, or its state would diverge. So a raft.EntryUpgrade precedes such commands. Programs that do not
 // know its version stop at that entry, and resume when they are updated.
@@ -17,17 +11,4 @@ func (n *Node) Upgrade(version uint8) {
 	n.call(func() {
 		_ = n.core.Upgrade(n.now(), version) // fails only if this server is not the leader
 	}, func(error) {})
-}
-
-// upgrade carries out a committed EntryUpgrade.
-func upgrade(m StateMachine, e *raft.Entry) error {
-	machine, ok := m.(Upgrader)
-	err := fmt.Errorf("this state machine has no commands of version %d", e.Data[0])
-	if ok {
-		err = machine.Upgrade(e.Data[0])
-	}
-	if err != nil {
-		return fmt.Errorf("entry %d: %w", e.Index, err)
-	}
-	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/node/internal/machine"
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
@@ -181,7 +182,7 @@ func TestNewServerCatchesUpUnderLoad(t *testing.T) {
 		time.Sleep(snapshotPause)
 		c.net.mu.Lock()
 		c.net.extra = func(_, to raft.ID, frame []byte) time.Duration {
-			if to == 4 && len(frame) > blockSize {
+			if to == 4 && len(frame) > machine.BlockSize {
 				return 100 * time.Millisecond
 			}
 			return 0
@@ -238,9 +239,11 @@ func TestStreamerLogIsEvictedFromMemory(t *testing.T) {
 }
 
 var snapshotDamages = map[string]func(files map[string][]byte, name string){
-	"a flipped bit":   func(files map[string][]byte, name string) { files[name][3*blockSize] ^= 1 },
-	"cut in a block":  func(files map[string][]byte, name string) { files[name] = files[name][:blockSize+100] },
-	"cut after one":   func(files map[string][]byte, name string) { files[name] = files[name][:blockSize+crcSize] },
+	"a flipped bit":  func(files map[string][]byte, name string) { files[name][3*machine.BlockSize] ^= 1 },
+	"cut in a block": func(files map[string][]byte, name string) { files[name] = files[name][:machine.BlockSize+100] },
+	"cut after one": func(files map[string][]byte, name string) {
+		files[name] = files[name][:machine.BlockSize+machine.ChecksumSize]
+	},
 	"no file anymore": func(files map[string][]byte, name string) { delete(files, name) },
 	"a bad sector":    func(files map[string][]byte, name string) { files[name] = nil },
 }
@@ -260,7 +263,7 @@ func TestDamagedSnapshotStopsItsServer(t *testing.T) {
 				for _, when := range []string{"it sends the file", "it starts"} {
 					c.until("it stops when "+when, 5*time.Second, func() bool { return leader.Err() != nil })
 					if err := leader.Err(); !strings.Contains(err.Error(), file) ||
-						!errors.Is(err, errDamaged) && !errors.Is(err, fs.ErrNotExist) {
+						!errors.Is(err, machine.ErrDamaged) && !errors.Is(err, fs.ErrNotExist) {
 						t.Errorf("when %s: %v", when, err)
 					}
 					leader.crash()
@@ -363,7 +366,7 @@ func TestOnlyALostSnapshotIsAReasonToMoveTheDirectory(t *testing.T) {
 	must.Succeed(t, err)
 	for cause, isLost := range map[error]bool{fs.ErrNotExist: true, errors.New("too many open files"): false} {
 		store.openErr = cause
-		_, err := openSnapshot(store, snapshot)
+		_, err := machine.OpenSnapshot(store, snapshot)
 		if !errors.Is(err, cause) || strings.Contains(err.Error(), "move the directory away") != isLost {
 			t.Errorf("after %q: %v", cause, err)
 		}

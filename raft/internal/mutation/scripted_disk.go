@@ -3,9 +3,9 @@ package main
 // scripted_disk.go: the mutants of the checks that keep the database of a node.DiskMachine equal to the log.
 
 const (
-	applier     = "node/applier.go"
+	applier     = "node/internal/machine/applier.go"
 	bookmark    = "node/wal/bookmark.go"
-	diskMachine = "node/disk_machine.go"
+	diskMachine = "node/internal/machine/database.go"
 	workerDisk  = "node/worker_disk.go"
 )
 
@@ -18,17 +18,17 @@ var diskMutants = []script{
 	}},
 	{"node.TestRestartsWithoutATransactionResume", []patch{
 		{"a start forgets its checkpoint", diskMachine, " || resumed)", " || false && resumed)"},
-		{"the checkpoint is not known to be committed", workerDisk, "max(st.HardState.Commit, w.resumedAt)",
-			"st.HardState.Commit"},
+		{"the checkpoint is not known to be committed", workerDisk, "max(st.HardState.Commit, resumedAt)",
+			"st.HardState.Commit + 0*resumedAt"},
 	}},
 	{"node.TestLostOrOlderDatabaseCatchesUp", []patch{
-		{"a database may be older than the snapshot", diskMachine, "return errBehindTheLog", "return nil"},
+		{"a database may be older than the snapshot", diskMachine, "return ErrBehindTheLog", "return nil"},
 	}},
 	{"node.TestDatabaseWithoutACheckpointIsEmptied", []patch{
 		{"the log is applied to any database", applier, "if !d.trusted {", "if false {"},
 	}},
 	{"node.TestDatabaseAheadOfAnOlderDirectoryIsRebuilt", []patch{
-		{"a database may be ahead of the log", diskMachine, "):\n\t\treturn errAheadOfLog", "):\n\t\treturn nil"},
+		{"a database may be ahead of the log", diskMachine, "):\n\t\treturn ErrAheadOfLog", "):\n\t\treturn nil"},
 	}},
 	{"node.TestDatabaseWithAnotherEntryThanTheLogIsRebuilt", []patch{
 		{"the checkpoint's term is not compared", diskMachine, "if at != base {", "if false {"},
@@ -42,14 +42,15 @@ var diskMutants = []script{
 		{"a resumed token covers any index", diskMachine, " && p.at.Index == c.ResumedIndex", ""},
 	}},
 	{"node.TestDatabaseThatMayBeTheLastCopyStaysUntilThereIsALeader", []patch{
-		{"a database is rebuilt without a leader", workerDisk, "if d.mayBeLastCopy() {", "if false {"},
+		{"a database is rebuilt without a leader", "node/internal/machine/runner.go",
+			"if d.mayBeLastCopy() {", "if false {"},
 		{"a refused checkpoint stays valid", diskMachine, "return d, writeClaim(store, next)",
 			"if !d.trusted {\nreturn d, nil\n}\nreturn d, writeClaim(store, next)"},
 	}},
 	{"node.TestDatabaseOfAnotherClusterIsRefusedAndKept", []patch{
-		{"a member overwrites a foreign database", diskMachine, "err := d.enter(cluster); err != nil {",
-			"err := d.enter(0); err != nil {"},
-		{"a new server overwrites a foreign database", workerDisk, "d.enter(cluster)", "d.enter(0)"},
+		{"a member overwrites a foreign database", diskMachine, "err := d.Enter(cluster); err != nil {",
+			"err := d.Enter(0); err != nil {"},
+		{"a new server overwrites a foreign database", workerDisk, "d.Enter(cluster)", "d.Enter(0)"},
 	}},
 	{"node.TestDamagedCheckpointIsRefused", []patch{
 		{"a checkpoint has no checksum", diskMachine, "binary.BigEndian.Uint32(b[end:]) != crc32.ChecksumIEEE(b[:end])",
@@ -67,21 +68,21 @@ var diskMutants = []script{
 		{"a checkpoint has no sessions", diskMachine, " sessions: a.sessions,", ""},
 	}},
 	{"node.TestRestartsDoNotPostponeTheSnapshot", []patch{
-		{"a start forgets the length of the log", workerDisk, "d.logBytes.Store(d.found.logBytes)", ""},
+		{"a start forgets the length of the log", diskMachine, "d.resumeCounting(st.Snapshot)", ""},
 	}},
 	{"node.TestMachineWithAPartOfADiskMachineDoesNotStart", []patch{
 		{"an incomplete DiskMachine runs in memory", diskMachine, "machine.(batcher); !ok &&", "machine.(batcher); ok ||"},
 	}},
 	{"node.TestLeaderReplacesItsDamagedSnapshotFromTheDatabase", []patch{
-		{"a damaged snapshot stays", "node/fetch.go", "w.damaged = ref.index", ""},
+		{"a damaged snapshot stays", "node/fetch.go", "w.damaged = ref.Index", ""},
 		{"a snapshot is not written again at its index", "node/worker_snapshot.go",
-			"n.core.ReplaceExternal(ref.encode())", "err = raft.ErrCompacted"},
+			"n.core.ReplaceExternal(ref.Encode())", "err = raft.ErrCompacted"},
 	}},
 	{"node.TestMissingResultsStopTheServer", []patch{
 		{"results are not counted", diskMachine, "len(results) != len(commands)", "false"},
 	}},
 	{"node.TestOnlyAWorkerOrAReplayIntoANewDatabaseTakesADiskMachine", []patch{
-		{"a replay changes a server's database", diskMachine, "err = errUsedDatabase", ""},
+		{"a replay changes a server's database", diskMachine, "err = ErrUsedDatabase", ""},
 		{"Start repeats the log on a database", "node/loop.go", "m != nil || err != nil {", "m != nil && err != nil {"},
 	}},
 	{"node/wal.TestDamagedBookmarkOrCopiedDirectoryIsReadWhole", []patch{
@@ -98,7 +99,8 @@ var diskMutants = []script{
 		{"the bookmark of a replaced log is used", bookmark, "b != nil && d.matches(b)", "b != nil"},
 	}},
 	{"server.TestDatabaseCatchesUpFromEntriesThatAreNotInMemory", []patch{
-		{"evicted entries are repeated", "node/evict.go", "entries[0].Index <= w.resumedAt", "false"},
+		{"evicted entries are repeated", "node/internal/machine/runner_loading.go",
+			"entries[0].Index <= r.resumedAt", "false"},
 		{"a batch jumps over evicted entries", applier, "next.Index == last.Index+1 && ", ""},
 	}},
 }

@@ -1,4 +1,4 @@
-package node
+package machine
 
 import (
 	"encoding/binary"
@@ -15,13 +15,13 @@ import (
 	"tabraft/raft"
 )
 
-// disk_machine.go: decides whether the database of a DiskMachine can be trusted. The log and the snapshot remain the
+// database.go: decides whether the database of a DiskMachine can be trusted. The log and the snapshot remain the
 // source of truth, so a database is either resumed at its checkpoint, or rebuilt from them. Four rules ensure that a
 // resumed database has exactly the entries of this server's log, up to the checkpoint:
 //
 //  1. Each transaction stores a checkpoint, with the last applied entry and the table of sessions. So the state and the
 //     protection against duplicates are equally old, whichever transactions a crash has lost.
-//  2. An entry is applied only when it is durable in this server's own log (worker_disk.go). So no crash leaves the
+//  2. An entry is applied only when it is durable in this server's own log (node/worker_disk.go). So no crash leaves the
 //     database ahead of the log. If it is ahead, the log has lost data, and the cluster may have given up the entries.
 //  3. Each start draws a token, which the directory and all later checkpoints record. One incarnation never replaces a
 //     committed entry. So with equal tokens, the database and the log are two moments of one history, even if either
@@ -33,34 +33,9 @@ import (
 // changed, and any other only once the cluster has a leader. One without a checkpoint may have the data of a service
 // that was not replicated before, so a databaseKeeper first saves it.
 
-// DiskMachine is a StateMachine that keeps its state in a database. After StartConcurrent, a restart resumes where the
-// database has stopped, and ApplyBatch is called instead of Apply. A database that is lost, or does not match the log,
-// is rebuilt by Restore or Reset, so nothing else may write to it. After an error the server stops.
-//
-// Restore and Reset need not be atomic, and may keep, delete or replace the checkpoint. A large state should also be a
-// Streamer. An Upgrader must store its version in the database, and may get the same call again after a crash.
-//
-// A server does not start with a machine that has this ApplyBatch, but lacks one of the other methods.
-type DiskMachine interface {
-	// ApplyBatch applies commands in order, as Apply would, and returns one result for each. It must store their
-	// effects and the checkpoint in one atomic transaction, also if there are no commands. A crash may lose the latest
-	// transactions, because the log still has their commands. It must not keep or change its arguments.
-	ApplyBatch(commands []Command, checkpoint []byte) (results [][]byte, err error)
-	// Checkpoint returns the checkpoint that ApplyBatch has stored last, or nothing if the database is new.
-	Checkpoint() ([]byte, error)
-	// Reset sets the state to that before the first command. It is also called for a new database.
-	Reset() error
-}
-
-// Command is a committed command with its index in the log.
-type Command struct {
-	Index uint64
-	Data  []byte
-}
-
-// diskMachineOf returns a state machine as a DiskMachine, or nil if it keeps its state in memory. It fails if the
+// DiskMachineOf returns a state machine as a DiskMachine, or nil if it keeps its state in memory. It fails if the
 // machine has DiskMachine's ApplyBatch and yet is none, because Apply would then get what is meant for a database.
-func diskMachineOf(machine StateMachine) (DiskMachine, error) {
+func DiskMachineOf(machine StateMachine) (DiskMachine, error) {
 	type batcher interface {
 		ApplyBatch([]Command, []byte) ([][]byte, error)
 	}
@@ -86,25 +61,24 @@ func diskMachineOf(machine StateMachine) (DiskMachine, error) {
 
 // Reasons to rebuild a database.
 var (
-	errNoCheckpoint  = errors.New("it is empty, or has no checkpoint")
-	errOtherToken    = errors.New("it was not written together with this directory, or one of them is an older copy")
-	errInterrupted   = errors.New("an earlier rebuild or restore was interrupted")
-	errAheadOfLog    = errors.New("it has commands that the log lacks")
-	errBehindTheLog  = errors.New("it is older than the snapshot")
-	errBadCheckpoint = errors.New("the database's checkpoint is damaged, or of a newer tabraft: check that the state " +
+	ErrNoCheckpoint  = errors.New("it is empty, or has no checkpoint")
+	ErrOtherToken    = errors.New("it was not written together with this directory, or one of them is an older copy")
+	ErrInterrupted   = errors.New("an earlier rebuild or restore was interrupted")
+	ErrAheadOfLog    = errors.New("it has commands that the log lacks")
+	ErrBehindTheLog  = errors.New("it is older than the snapshot")
+	ErrBadCheckpoint = errors.New("the database's checkpoint is damaged, or of a newer tabraft: check that the state " +
 		"machine returns the bytes that it got, or move the database away to have it rebuilt")
-	errForeignDatabase = errors.New("the database belongs to another cluster, and may be the last copy of its data: " +
+	ErrForeignDatabase = errors.New("the database belongs to another cluster, and may be the last copy of its data: " +
 		"correct the path, or move the database away and keep it, because the new one gets only this cluster's data")
 	errNoDiskMachine = errors.New("the state machine has ApplyBatch, but is no node.DiskMachine")
-	errUsedDatabase  = errors.New("the state machine must have a new database, because its state would be replaced")
-	errDiskInline    = errors.New("a DiskMachine needs package server or node.StartConcurrent")
+	ErrUsedDatabase  = errors.New("the state machine must have a new database, because its state would be replaced")
 )
 
 // checkpoint is what a database stores with each transaction. Its encoding is the numbers as unsigned varints, in the
 // order of the method numbers, then the table of sessions, and a CRC-32 of both.
 type checkpoint struct {
 	version, cluster, token uint64
-	at                      ReadResult
+	at                      Position
 	// logBytes is about how many bytes of entries were applied after the snapshot up to snapshotIndex. It lets a server
 	// compact its log on time, although it does not read the applied entries at a start.
 	snapshotIndex, logBytes uint64
@@ -131,14 +105,14 @@ func (c checkpoint) encode() (b []byte) {
 func decodeCheckpoint(b []byte) (c checkpoint, err error) {
 	end := len(b) - crc32.Size
 	if end < 0 || binary.BigEndian.Uint32(b[end:]) != crc32.ChecksumIEEE(b[:end]) {
-		return c, errBadCheckpoint
+		return c, ErrBadCheckpoint
 	}
 	r := varints{rest: b[:end]}
 	for _, number := range c.numbers() {
 		*number = r.next()
 	}
 	if r.failed || c.version != checkpointVersion {
-		return c, errBadCheckpoint
+		return c, ErrBadCheckpoint
 	}
 	c.sessions, err = decodeSessionTable(r.rest)
 	return c, err
@@ -188,9 +162,9 @@ func writeClaim(store SnapshotStore, c claim) error {
 
 func newToken() uint64 { return rand.Uint64() | 1 }
 
-// database is a DiskMachine with the state that its checkpoints need.
-type database struct {
-	DiskMachine
+// Database is a DiskMachine with the state that its checkpoints need. Any goroutine may call its exported methods.
+type Database struct {
+	machine DiskMachine
 	// store has the claim. It is nil for Replay, whose checkpoints have no token.
 	store SnapshotStore
 	// found is the checkpoint at the start, and distrust the reason why the server cannot resume with it, or nil.
@@ -210,17 +184,17 @@ type databaseKeeper interface {
 	KeepDatabase() error
 }
 
-// openDatabase compares a database with the stored state of a server, and stores the new incarnation's claim. It does
+// OpenDatabase compares a database with the stored state of a server, and stores the new incarnation's claim. It does
 // not change the database. cluster is 0 if the server has none yet.
-func openDatabase(m DiskMachine, store SnapshotStore, cluster uint64, st *raft.Stored) (*database, error) {
-	d := &database{DiskMachine: m, store: store, token: newToken()}
+func OpenDatabase(m DiskMachine, store SnapshotStore, cluster uint64, st *raft.Stored) (*Database, error) {
+	d := &Database{machine: m, store: store, token: newToken()}
 	stored, err := readClaim(store)
 	if err != nil {
 		return nil, err
 	}
 	if stored.Replacing {
-		d.distrust = errInterrupted
-		return d, d.enter(cluster)
+		d.distrust = ErrInterrupted
+		return d, d.Enter(cluster)
 	}
 	encoded, err := m.Checkpoint()
 	// At a first start, Checkpoint may refuse a database that has data. Its owner then needs the copy for Restore.
@@ -234,70 +208,99 @@ func openDatabase(m DiskMachine, store SnapshotStore, cluster uint64, st *raft.S
 		return nil, fmt.Errorf("reading the database's checkpoint: %w", err)
 	}
 	if len(encoded) == 0 {
-		d.distrust = errNoCheckpoint
+		d.distrust = ErrNoCheckpoint
 	} else if d.found, err = decodeCheckpoint(encoded); err != nil {
 		return nil, err
 	} else if !stored.covers(&d.found) {
-		d.distrust = errOtherToken
+		d.distrust = ErrOtherToken
 	} else {
 		d.distrust = compareWithLog(d.found.at, st)
 	}
-	if err := d.enter(cluster); err != nil {
+	if err := d.Enter(cluster); err != nil {
 		return nil, err
 	}
 	next := claim{Token: d.token}
 	if d.distrust == nil {
 		d.trusted = true
 		next.ResumedToken, next.ResumedIndex = d.found.token, d.found.at.Index
+		d.resumeCounting(st.Snapshot)
 	}
 	return d, writeClaim(store, next)
 }
 
-// enter records the server's cluster, unless the database belongs to another one.
-func (d *database) enter(cluster uint64) error {
+// resumeCounting takes over the checkpoint's length of the log, if that refers to the stored snapshot.
+func (d *Database) resumeCounting(stored *raft.Snapshot) {
+	index := uint64(0)
+	if stored != nil {
+		index = stored.Index
+	}
+	if d.found.snapshotIndex == index {
+		d.NoteLog(index, d.found.logBytes)
+	}
+}
+
+// ResumesAt returns the last entry that the database had at the start, or the reason why it will be rebuilt.
+func (d *Database) ResumesAt() (index uint64, distrust error) {
+	if d.distrust != nil {
+		return 0, d.distrust
+	}
+	return d.found.at.Index, nil
+}
+
+// NoteLog sets what the next checkpoints say about the length of the log.
+func (d *Database) NoteLog(snapshotIndex, logBytes uint64) {
+	d.logBytes.Store(logBytes)
+	d.snapshotIndex.Store(snapshotIndex)
+}
+
+// LogBytes returns about how many bytes of entries were applied after the latest snapshot.
+func (d *Database) LogBytes() int { return int(d.logBytes.Load()) }
+
+// Enter records the server's cluster, unless the database belongs to another one.
+func (d *Database) Enter(cluster uint64) error {
 	if cluster != 0 && d.found.cluster != 0 && d.found.cluster != cluster {
-		return errForeignDatabase
+		return ErrForeignDatabase
 	}
 	d.cluster.Store(cluster)
 	return nil
 }
 
 // compareWithLog returns the reason why the stored log does not continue from an applied entry, or nil.
-func compareWithLog(at ReadResult, st *raft.Stored) error {
-	var base ReadResult // the entry before st.Entries
+func compareWithLog(at Position, st *raft.Stored) error {
+	var base Position // the entry before st.Entries
 	if s := st.Snapshot; s != nil {
-		base = ReadResult{s.Index, s.Term}
+		base = Position{s.Index, s.Term}
 	}
 	if at.Index < base.Index {
-		return errBehindTheLog
+		return ErrBehindTheLog
 	}
 	if s := st.Evicted; s != nil {
-		base = ReadResult{s.Index, s.Term}
+		base = Position{s.Index, s.Term}
 	}
 	switch {
 	case at.Index < base.Index: // evicted entries are committed, so rule 3 vouches for them
 		return nil
 	case at.Index > base.Index+uint64(len(st.Entries)):
-		return errAheadOfLog
+		return ErrAheadOfLog
 	case at.Index > base.Index:
-		base = ReadResult{at.Index, st.Entries[at.Index-base.Index-1].Term}
+		base = Position{at.Index, st.Entries[at.Index-base.Index-1].Term}
 	}
 	if at != base {
-		return errAheadOfLog // the log is a copy from before a later leader overwrote the entry
+		return ErrAheadOfLog // the log is a copy from before a later leader overwrote the entry
 	}
 	return nil
 }
 
 // mayBeLastCopy reports whether the database is not trusted, and may have writes that the log lacks.
-func (d *database) mayBeLastCopy() bool {
-	return d.distrust == errOtherToken || d.distrust == errAheadOfLog
+func (d *Database) mayBeLastCopy() bool {
+	return d.distrust == ErrOtherToken || d.distrust == ErrAheadOfLog
 }
 
 // commit applies commands, and stores the checkpoint for the state of a.
-func (d *database) commit(a *applier, commands []Command) ([][]byte, error) {
+func (d *Database) commit(a *applier, commands []Command) ([][]byte, error) {
 	c := checkpoint{cluster: d.cluster.Load(), token: d.token, at: a.at, sessions: a.sessions,
 		snapshotIndex: d.snapshotIndex.Load(), logBytes: d.logBytes.Load()}
-	results, err := d.ApplyBatch(commands, c.encode())
+	results, err := d.machine.ApplyBatch(commands, c.encode())
 	if err == nil && len(results) != len(commands) {
 		err = fmt.Errorf("ApplyBatch has returned %d results for %d commands", len(results), len(commands))
 	}
@@ -308,7 +311,7 @@ func (d *database) commit(a *applier, commands []Command) ([][]byte, error) {
 }
 
 // replace calls a function that replaces the whole state and sets a accordingly, and then trusts the database.
-func (d *database) replace(a *applier, replace func() error) error {
+func (d *Database) replace(a *applier, replace func() error) error {
 	if err := d.claim(claim{Replacing: true}); err != nil {
 		return err
 	}
@@ -325,7 +328,7 @@ func (d *database) replace(a *applier, replace func() error) error {
 	return d.claim(claim{Token: d.token})
 }
 
-func (d *database) claim(c claim) error {
+func (d *Database) claim(c claim) error {
 	if d.store == nil {
 		return nil
 	}
@@ -334,14 +337,14 @@ func (d *database) claim(c claim) error {
 
 // scratchDatabase returns the database of a state machine for Replay, or nil if it has none. Replay also applies
 // uncommitted entries, so it must not get the database of a server.
-func scratchDatabase(machine StateMachine) (*database, error) {
-	m, err := diskMachineOf(machine)
+func scratchDatabase(machine StateMachine) (*Database, error) {
+	m, err := DiskMachineOf(machine)
 	if m == nil {
 		return nil, err
 	}
 	encoded, err := m.Checkpoint()
 	if err == nil && len(encoded) > 0 {
-		err = errUsedDatabase
+		err = ErrUsedDatabase
 	}
-	return &database{DiskMachine: m}, err
+	return &Database{machine: m}, err
 }

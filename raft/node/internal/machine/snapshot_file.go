@@ -1,4 +1,4 @@
-package node
+package machine
 
 import (
 	"encoding/binary"
@@ -12,19 +12,19 @@ import (
 )
 
 // snapshot_file.go: the file of an external snapshot. Its content is the length of the session table as an unsigned
-// varint, the table (dedup.go), and the state machine's bytes. The content is cut into blocks, each followed by its
+// varint, the table (sessions.go), and the state machine's bytes. The content is cut into blocks, each followed by its
 // checksum, so that damage is found before a state machine or another server gets the bytes:
 //
-//	block: data (blockSize; the last one may be shorter), crc 4
+//	block: data (BlockSize; the last one may be shorter), crc 4
 //
 // crc is CRC-32C, seeded with the sum of the snapshot's index and the block's number. The log has only a reference to
 // the file, as raft.Snapshot.Data: the length of the content (8 bytes) and a hash of all crcs (8 bytes). Integers are
 // big-endian.
 
 const (
-	blockSize     = 128 << 10
-	crcSize       = 4
-	referenceSize = 16
+	BlockSize     = 128 << 10
+	ChecksumSize  = 4
+	ReferenceSize = 16
 	// maxSessionTable bounds the encoded session table, in bytes.
 	maxSessionTable = 256 << 20
 )
@@ -48,24 +48,27 @@ type SnapshotFile interface {
 	io.Closer
 }
 
-var errDamaged = errors.New("the snapshot is damaged")
+// ErrDamaged: the file of a snapshot cannot be read, or has wrong bytes.
+var ErrDamaged = errors.New("the snapshot is damaged")
 
-// reference identifies the file of a snapshot.
-type reference struct{ index, size, sum uint64 }
+// Reference identifies the file of a snapshot.
+type Reference struct{ Index, Size, Sum uint64 }
 
-func decodeReference(index uint64, b []byte) (reference, error) {
-	if len(b) != referenceSize || binary.BigEndian.Uint64(b)-1 >= 1<<60 {
-		return reference{}, fmt.Errorf("%w: its reference is malformed", errDamaged)
+// DecodeReference reads the raft.Snapshot.Data of an external snapshot.
+func DecodeReference(index uint64, b []byte) (Reference, error) {
+	if len(b) != ReferenceSize || binary.BigEndian.Uint64(b)-1 >= 1<<60 {
+		return Reference{}, fmt.Errorf("%w: its reference is malformed", ErrDamaged)
 	}
-	return reference{index, binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:])}, nil
+	return Reference{index, binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:])}, nil
 }
 
-func (r reference) encode() []byte {
-	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, r.size), r.sum)
+// Encode returns the raft.Snapshot.Data.
+func (r Reference) Encode() []byte {
+	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, r.Size), r.Sum)
 }
 
-// name returns the name of the file. Names sort by index.
-func (r reference) name() string { return fmt.Sprintf("snapshot-%020d-%016x", r.index, r.sum) }
+// Name returns the name of the file. Names sort by index.
+func (r Reference) Name() string { return fmt.Sprintf("snapshot-%020d-%016x", r.Index, r.Sum) }
 
 // survivingSnapshot returns the latest snapshot of a store that can name it without the log, or nil.
 func survivingSnapshot(store SnapshotStore) *raft.Snapshot {
@@ -73,22 +76,23 @@ func survivingSnapshot(store SnapshotStore) *raft.Snapshot {
 	if !ok || finder.Latest() == nil {
 		return nil
 	}
-	file, r := finder.Latest(), reference{}
-	if _, err := fmt.Sscanf(file.Name(), "snapshot-%d-%x", &r.index, &r.sum); err != nil {
+	file, r := finder.Latest(), Reference{}
+	if _, err := fmt.Sscanf(file.Name(), "snapshot-%d-%x", &r.Index, &r.Sum); err != nil {
 		return nil
 	}
 	size := uint64(file.Size())
-	r.size = size - (size+blockSize+crcSize-1)/(blockSize+crcSize)*crcSize
-	return &raft.Snapshot{Index: r.index, Term: 1, Data: r.encode(), External: true}
+	r.Size = size - (size+BlockSize+ChecksumSize-1)/(BlockSize+ChecksumSize)*ChecksumSize
+	return &raft.Snapshot{Index: r.Index, Term: 1, Data: r.Encode(), External: true}
 }
 
-func (r reference) blocks() uint64 { return (r.size + blockSize - 1) / blockSize }
+// Blocks returns the number of blocks in the file.
+func (r Reference) Blocks() uint64 { return (r.Size + BlockSize - 1) / BlockSize }
 
 // add extends the reference's size and hash by one block, which includes its checksum.
-func (r *reference) add(block []byte) {
+func (r *Reference) add(block []byte) {
 	const prime = 1099511628211 // the FNV prime
-	r.size += uint64(len(block) - crcSize)
-	r.sum = (r.sum ^ uint64(binary.BigEndian.Uint32(block[len(block)-crcSize:]))) * prime
+	r.Size += uint64(len(block) - ChecksumSize)
+	r.Sum = (r.Sum ^ uint64(binary.BigEndian.Uint32(block[len(block)-ChecksumSize:]))) * prime
 }
 
 func blockChecksum(index, number uint64, data []byte) uint32 {
@@ -96,37 +100,32 @@ func blockChecksum(index, number uint64, data []byte) uint32 {
 }
 
 func checkBlock(index, number uint64, block []byte) error {
-	end := len(block) - crcSize
+	end := len(block) - ChecksumSize
 	if end <= 0 || binary.BigEndian.Uint32(block[end:]) != blockChecksum(index, number, block[:end]) {
-		return fmt.Errorf("%w: block %d is cut off or has a wrong checksum", errDamaged, number)
+		return fmt.Errorf("%w: block %d is cut off or has a wrong checksum", ErrDamaged, number)
 	}
 	return nil
 }
 
-// readBlock reads a block with its checksum into buffer, which has room for both, and checks it.
-func readBlock(f io.ReaderAt, index, number uint64, buffer []byte) ([]byte, error) {
-	n, err := f.ReadAt(buffer, int64(number)*(blockSize+crcSize))
+// ReadBlock reads a block with its checksum into buffer, which has room for both, and checks it.
+func ReadBlock(f io.ReaderAt, index, number uint64, buffer []byte) ([]byte, error) {
+	n, err := f.ReadAt(buffer, int64(number)*(BlockSize+ChecksumSize))
 	if err != nil && err != io.EOF { // a bad sector, or a wrong checksum in a file system that has its own
-		return nil, fmt.Errorf("%w: %w", errDamaged, err)
+		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	return buffer[:n], checkBlock(index, number, buffer[:n])
 }
 
-// StoreSnapshot writes a state into a store, as the initial state of a new cluster. It returns an external snapshot,
-// which the caller completes with its term and configuration, and saves.
-func StoreSnapshot(store SnapshotStore, index uint64, state func(io.Writer) error) (*raft.Snapshot, error) {
-	ref, err := writeSnapshot(store, index, nil, state, nil)
-	if err != nil {
-		return nil, err
-	}
-	return &raft.Snapshot{Index: index, Data: ref.encode(), External: true}, nil
+// StoreState makes a snapshot without sessions durable.
+func StoreState(store SnapshotStore, index uint64, state func(io.Writer) error) (Reference, error) {
+	return writeSnapshot(store, index, nil, state, nil)
 }
 
 // writeSnapshot makes a snapshot durable, unless quit is closed. It calls state once, even if the store fails.
 func writeSnapshot(
 	store SnapshotStore, index uint64, table []byte, state func(io.Writer) error, quit <-chan struct{},
-) (reference, error) {
-	w := &blockWriter{ref: reference{index: index}, block: make([]byte, 0, blockSize+crcSize), quit: quit}
+) (Reference, error) {
+	w := &blockWriter{ref: Reference{Index: index}, block: make([]byte, 0, BlockSize+ChecksumSize), quit: quit}
 	err := store.Create(func(file io.Writer) (string, error) {
 		w.file = file
 		_, _ = w.Write(append(binary.AppendUvarint(nil, uint64(len(table))), table...)) // an error stays in w.err
@@ -134,7 +133,7 @@ func writeSnapshot(
 			return "", err
 		}
 		w.flush()
-		return w.ref.name(), w.err
+		return w.ref.Name(), w.err
 	})
 	if w.file == nil {
 		w.err = err
@@ -146,7 +145,7 @@ func writeSnapshot(
 // blockWriter writes the content of a snapshot's file as blocks with checksums.
 type blockWriter struct {
 	file  io.Writer
-	ref   reference // covers the blocks so far
+	ref   Reference // covers the blocks so far
 	block []byte
 	quit  <-chan struct{}
 	err   error
@@ -154,8 +153,8 @@ type blockWriter struct {
 
 func (w *blockWriter) Write(b []byte) (n int, err error) {
 	for n < len(b) && w.err == nil {
-		part := b[n:min(len(b), n+blockSize-len(w.block))]
-		if w.block, n = append(w.block, part...), n+len(part); len(w.block) == blockSize {
+		part := b[n:min(len(b), n+BlockSize-len(w.block))]
+		if w.block, n = append(w.block, part...), n+len(part); len(w.block) == BlockSize {
 			w.flush()
 		}
 	}
@@ -169,7 +168,7 @@ func (w *blockWriter) flush() {
 	if w.err != nil || len(w.block) == 0 {
 		return
 	}
-	block := binary.BigEndian.AppendUint32(w.block, blockChecksum(w.ref.index, w.ref.blocks(), w.block))
+	block := binary.BigEndian.AppendUint32(w.block, blockChecksum(w.ref.Index, w.ref.Blocks(), w.block))
 	w.ref.add(block)
 	_, w.err = w.file.Write(block)
 	w.block = w.block[:0]
@@ -178,16 +177,16 @@ func (w *blockWriter) flush() {
 // blockReader reads the content of a snapshot's file.
 type blockReader struct {
 	file      io.ReaderAt
-	want, got reference
+	want, got Reference
 	buffer    []byte
 	rest      []byte // unread part of the current block
 	quit      <-chan struct{}
 	err       error
 }
 
-func newBlockReader(file io.ReaderAt, ref reference, quit <-chan struct{}) *blockReader {
+func newBlockReader(file io.ReaderAt, ref Reference, quit <-chan struct{}) *blockReader {
 	return &blockReader{
-		file: file, want: ref, got: reference{index: ref.index}, buffer: make([]byte, blockSize+crcSize), quit: quit,
+		file: file, want: ref, got: Reference{Index: ref.Index}, buffer: make([]byte, BlockSize+ChecksumSize), quit: quit,
 	}
 }
 
@@ -216,19 +215,19 @@ func (r *blockReader) nextBlock() ([]byte, error) {
 	if isClosed(r.quit) {
 		return nil, ErrStopped
 	}
-	block, err := readBlock(r.file, r.got.index, r.got.blocks(), r.buffer)
+	block, err := ReadBlock(r.file, r.got.Index, r.got.Blocks(), r.buffer)
 	if err != nil {
 		return nil, err
 	}
 	r.got.add(block)
-	if r.got.size >= r.want.size && r.got != r.want {
-		return nil, fmt.Errorf("%w: the file has another snapshot", errDamaged)
+	if r.got.Size >= r.want.Size && r.got != r.want {
+		return nil, fmt.Errorf("%w: the file has another snapshot", ErrDamaged)
 	}
-	return block[:len(block)-crcSize], nil
+	return block[:len(block)-ChecksumSize], nil
 }
 
 // left returns how many bytes are still to be read.
-func (r *blockReader) left() uint64 { return r.want.size - r.got.size + uint64(len(r.rest)) }
+func (r *blockReader) left() uint64 { return r.want.Size - r.got.Size + uint64(len(r.rest)) }
 
 // sessions reads the session table at the beginning of the content.
 func (r *blockReader) sessions() (sessionTable, error) {
@@ -253,4 +252,27 @@ func isClosed(c <-chan struct{}) bool {
 	default:
 		return false
 	}
+}
+
+// ReceiveBlocks verifies and writes all blocks of a snapshot file, and calls the callback written after each block.
+func ReceiveBlocks(file io.Writer, want Reference, blocks <-chan []byte, written func()) error {
+	got := Reference{Index: want.Index}
+	for number := range want.Blocks() {
+		block, ok := <-blocks
+		if !ok {
+			return ErrStopped
+		}
+		if err := checkBlock(want.Index, number, block); err != nil {
+			return err
+		}
+		if _, err := file.Write(block); err != nil {
+			return err
+		}
+		got.add(block)
+		written()
+	}
+	if got != want {
+		return fmt.Errorf("%w: its checksum is wrong", ErrDamaged)
+	}
+	return nil
 }
