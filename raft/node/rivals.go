@@ -132,17 +132,9 @@ func (n *Node) screen(now time.Duration, from recovery.Peer, report *recovery.Re
 	return r.twins.Screen(now, &r.history, from, listed && n.cluster != 0, report, n.sharing(from.ID))
 }
 
-// internalNode implements recovery.Node.
-type internalNode struct{ n *Node }
-
-func init() {
-	if canBootstrap {
-		recovery.NodeOf = func(n any) recovery.Node { return internalNode{n.(*Node)} }
-	}
-}
-
-func (i internalNode) Attach(servers []raft.ID) {
-	n, r := i.n, &i.n.recovery
+// ExpectScreening says that the transport calls Screen for its connections, and dials the given servers.
+func (n *Node) ExpectScreening(servers []raft.ID) {
+	r := &n.recovery
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	r.incarnation, r.carried = rand.Uint32()|1, true
@@ -154,31 +146,35 @@ func (i internalNode) Attach(servers []raft.ID) {
 	}
 }
 
-func (i internalNode) Screen(from recovery.Peer, text string) (displaces bool, err error) {
+// Screen returns an error if the transport must close the connection over which a report has come. displaces is set if
+// this connection replaces another machine's or, with an error, if it would have done so had it been dialed.
+func (n *Node) Screen(from recovery.Peer, text string) (displaces bool, err error) {
 	report, err := recovery.DecodeReport(text)
 	if err != nil {
 		return false, err
 	}
 	done := make(chan struct{})
-	i.n.call(func() {
+	n.call(func() {
 		defer close(done)
-		now := i.n.now()
-		if displaces, err = i.n.screen(now, from, report); err == nil && from.Up {
-			i.n.takeReport(now, from.ID, report)
+		now := n.now()
+		if displaces, err = n.screen(now, from, report); err == nil && from.Up {
+			n.takeReport(now, from.ID, report)
 		}
 	}, func(error) { close(done) }) // a server that has stopped ignores its connections
 	<-done
 	return displaces, err
 }
 
-func (i internalNode) Lineage() lineage.Record {
-	i.n.mu.Lock()
-	defer i.n.mu.Unlock()
-	return i.n.recovery.history.Lineage(i.n.cluster)
+// Lineage returns the record of this server's history.
+func (n *Node) Lineage() lineage.Record {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.recovery.history.Lineage(n.cluster)
 }
 
-func (i internalNode) Rivals() []recovery.Rival {
-	i.n.mu.Lock()
-	defer i.n.mu.Unlock()
-	return slices.Clone(i.n.recovery.rivals.All)
+// Rivals returns the servers with another history that this server has met lately.
+func (n *Node) Rivals() []recovery.Rival {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return slices.Clone(n.recovery.rivals.All)
 }

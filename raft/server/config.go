@@ -5,12 +5,11 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/node"
 )
 
 // Config configures a server.
 type Config struct {
-	// ID is the server's raft.ID, which is its position in Servers, counted from 1. Another computer may take it over
+	// ID is the server's position in Servers, counted from 1. Another computer may take it over
 	// with Join and an empty directory.
 	ID uint64
 	// Servers has the addresses of the servers as HOST:PORT, in the order of their IDs. The address of a server that is
@@ -27,19 +26,20 @@ type Config struct {
 	BootstrapWithMajority bool
 	// Dir is the directory for the server's log. Like the other paths, it is resolved when the server starts.
 	Dir string
-	// Certificate, Key and Authority are PEM files: see tlsnet.Files. Authority has the certificates of the CAs.
-	// Without it, all servers must share the Certificate.
+	// Certificate, Key and Authority are PEM files, which are read again for each connection. Authority has the
+	// certificates of the CAs, which must sign nothing but this cluster's servers. Without it, all servers must share the
+	// Certificate.
 	Certificate, Key, Authority string
 	// Machine must be new for each Start, and begin in the same state on every server, because only commands are
 	// replicated. Servers whose snapshots differ in size do not bootstrap a cluster. Afterwards a snapshot replaces the
 	// state at each Start. If the directory has none, Start refuses a machine that this process has used.
-	Machine node.StateMachine
+	Machine StateMachine
 	// Restore is a file with a Backup. A new cluster begins with its state. All Servers need the same file. It is read
 	// only while Dir is empty.
 	Restore string
 	// Logger receives messages about elections, connections, recovery and certificates, each with the attribute "id". The
 	// default is slog.Default().
-	Logger node.Logger
+	Logger Logger
 
 	// Listen is the address at which the server listens, if that is not its address in Servers: behind a port mapping
 	// or a proxy, for example.
@@ -65,6 +65,13 @@ type Config struct {
 	// that a restarted server does not vote until a leader has committed without it, or it has heard from all Servers.
 	// Set it at least for the first start from copied files.
 	AssumeRollback bool
+}
+
+// Logger receives messages for operators, each with pairs of a key and a value. A *slog.Logger implements it.
+type Logger interface {
+	Debug(message string, pairs ...any)
+	Info(message string, pairs ...any)
+	Warn(message string, pairs ...any)
 }
 
 func (cfg *Config) addresses() map[raft.ID]string {

@@ -52,7 +52,7 @@ func (m *member) startOnDatabase(d indexDatabase) indexDatabase {
 	env := realEnvironment()
 	env.Tune = func(c *node.Config) { c.SnapshotBytes = -1 }
 	var err error
-	m.Server, err = startIn(m.cfg, env)
+	m.Server, err = StartIn(m.cfg, env)
 	must.Succeed(m.t, err)
 	return m.database()
 }
@@ -70,7 +70,7 @@ func TestDatabaseCatchesUpFromEntriesThatAreNotInMemory(t *testing.T) {
 	m.startOnDatabase(indexDatabase{})
 	// The commands of a Client are plain entries, so no session of the server would hide their repetition.
 	done := make(chan error, 1)
-	node.NewClient(m.Node, []byte("open"), 1).Propose(func(node.Stamp) []byte { return []byte("plain") },
+	node.NewClient(m.node, []byte("open"), 1).Propose(func(node.Stamp) []byte { return []byte("plain") },
 		func(_ node.Result, err error) { done <- err })
 	must.Succeed(t, <-done)
 	var older indexDatabase

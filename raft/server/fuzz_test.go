@@ -93,7 +93,7 @@ func runAlone(t *testing.T, cfg Config, streams bool, use func(*Server)) (values
 	}
 	env := realEnvironment()
 	env.Network = make(noNetwork)
-	s, err := startIn(cfg, env)
+	s, err := StartIn(cfg, env)
 	if err != nil {
 		return nil, err
 	}

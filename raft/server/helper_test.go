@@ -208,3 +208,6 @@ func leaderOf(t *testing.T, all ...*member) (leader *member, others []*member) {
 	})
 	return leader, others
 }
+
+// Status hides that of Server, because the tests need the node's.
+func (m *member) Status() node.Status { return m.node.Status() }

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/node"
 )
 
 // initial.go: makes all servers begin in one state. Only commands are replicated, so a log gives one result only if it
@@ -18,8 +17,8 @@ import (
 const firstSnapshotTimeout = 5 * time.Second
 
 // isInMemory reports whether a state machine is no database, which is reset or has a checkpoint.
-func isInMemory(m node.StateMachine) bool {
-	_, onDisk := m.(node.DiskMachine)
+func isInMemory(m StateMachine) bool {
+	_, onDisk := m.(DiskMachine)
 	return !onDisk
 }
 
@@ -39,7 +38,7 @@ func (c *byteCounts) Write(data []byte) (int, error) {
 
 // initialState returns the node.Bootstrap.State of a machine. That is only the size of its snapshot, because equal
 // states can have other bytes: gob does not sort a map, and a snapshot may name its server.
-func initialState(m node.StateMachine) uint64 {
+func initialState(m StateMachine) uint64 {
 	var first, second byteCounts
 	if !isInMemory(m) || captureBackup(m, firstEntry)(&first) != nil || captureBackup(m, firstEntry)(&second) != nil {
 		return 0
@@ -52,7 +51,7 @@ func initialState(m node.StateMachine) uint64 {
 
 // awaitFirstSnapshot lets a server that is stopped right after its first start finish that snapshot.
 func (s *Server) awaitFirstSnapshot() {
-	if st := s.Status(); isInMemory(s.machine) && st.SnapshotIndex == 0 && st.SnapshotErr == nil {
+	if st := s.node.Status(); isInMemory(s.machine) && st.SnapshotIndex == 0 && st.SnapshotErr == nil {
 		ctx, cancel := context.WithTimeout(context.Background(), firstSnapshotTimeout)
 		defer cancel()
 		if st.Leader != raft.None {

@@ -36,7 +36,7 @@ func (s *Server) Lead(job func(ctx context.Context)) {
 // catchUp waits for a linearizable read, and reports whether ctx is still live.
 func (s *Server) catchUp(ctx context.Context) bool {
 	for ctx.Err() == nil {
-		if _, err := s.Read(ctx); err == nil {
+		if _, err := s.node.Read(ctx); err == nil {
 			break
 		}
 		select {

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/node"
 	"tabraft/raft/server"
 	"tabraft/raft/server/clustertest"
 	"tabraft/raft/testkit/doctest"
@@ -86,7 +85,7 @@ func TestJobRunsWhileItsServerLeads(t *testing.T) {
 func TestJobBeginsWhenTheMachineHasCaughtUp(t *testing.T) {
 	clustertest.Run(t, 1, newCounter, func(t *testing.T, c *clustertest.Cluster[*counter]) {
 		c.Propose([]byte("quick"))
-		c.Server(1).ProposeFunc([]byte("slow"), 0, func(node.Result, error) {})
+		go c.Server(1).Propose(t.Context(), []byte("slow"))
 		time.Sleep(100 * time.Millisecond) // it is committed, and is being applied
 		seen := make(chan int)
 		c.Server(1).Lead(func(context.Context) { seen <- c.Machine(1).n })

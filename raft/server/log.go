@@ -30,13 +30,13 @@ func (s *Server) logEvent(e node.Event) {
 		}
 		s.noteLeader(Leadership{uint64(e.Peer), e.Term, e.Role == raft.Leader})
 	case node.EventMembers:
-		if conf := s.Status().Configuration; !conf.Joint() && conf.String() != s.members && len(conf.Voters) > 0 {
+		if conf := s.node.Status().Configuration; !conf.Joint() && conf.String() != s.members && len(conf.Voters) > 0 {
 			s.members = conf.String()
 			s.log.Info("members", "voters", decimalIDs(conf.Voters), "learners", decimalIDs(conf.Learners))
 		}
 	case node.EventRecovery:
 		s.network.SendStorageReports()
-		r := s.Status().Recovery
+		r := s.node.Status().Recovery
 		if r.Phase == node.PhaseNormal && s.phase > node.PhaseBootstrap {
 			s.log.Info("recovered: this server has caught up with the leader")
 		}
@@ -144,7 +144,7 @@ func (s *Server) logRecovery(r node.RecoveryStatus) {
 			"differing", decimalIDs(r.Mismatched))
 	case r.Reason == node.ErrSuperseded.Error():
 		s.log.Warn("out of service, because another history has replaced this one: telling the other members")
-	case r.Reason == unfinishedRestore && s.Status().Cluster == 0:
+	case r.Reason == unfinishedRestore && s.node.Status().Cluster == 0:
 		s.log.Warn(unfinishedRestore, "directory", s.dir)
 	case r.Phase == node.PhaseBootstrap && r.Reason != "":
 		s.log.Warn("this server has had data, so it does not start an empty cluster: start the other servers. If "+
@@ -176,24 +176,17 @@ func (s *Server) logRecovery(r node.RecoveryStatus) {
 
 // logJoining explains why a server with Join and an empty directory does nothing yet.
 func (s *Server) logJoining() {
-	if st := s.Status(); st.LastIndex == 0 && st.Recovery.Phase == node.PhaseNormal {
+	if st := s.node.Status(); st.LastIndex == 0 && st.Recovery.Phase == node.PhaseNormal {
 		others := slices.DeleteFunc(s.network.Servers(), func(id raft.ID) bool { return id == st.ID })
 		s.log.Info("the directory is empty and Join is set: waiting for a running cluster. If there is none, leave "+
 			"out Join to start or restore one", "waiting", decimalIDs(others))
 	}
 }
 
-// AcceptLoss logs a warning and calls node.Node.AcceptLoss.
-func (s *Server) AcceptLoss() {
-	s.log.Warn("AcceptLoss: if this server is recovering, it goes on with any majority, which can lose commands. " +
-		"If it keeps waiting, the most complete log cannot be elected: restore a backup of that directory")
-	s.Node.AcceptLoss()
-}
-
 func (s *Server) logRivals() {
-	for _, rival := range recovery.NodeOf(s.Node).Rivals() {
+	for _, rival := range s.node.Rivals() {
 		kind, relation := "of another cluster", "unknown"
-		if rival.Report.Cluster == s.Status().Cluster {
+		if rival.Report.Cluster == s.node.Status().Cluster {
 			kind = "that has committed other commands"
 		}
 		switch {
@@ -219,7 +212,7 @@ func (s *Server) repeatWarnings() {
 		select {
 		case now := <-tick.C:
 			s.certificates.check(now, s.log)
-			s.logRecovery(s.Status().Recovery)
+			s.logRecovery(s.node.Status().Recovery)
 			s.logRivals()
 			if count := s.differing.Load(); count > 0 {
 				s.logDifferingResults("commands", count)

@@ -3,12 +3,10 @@ package server
 import (
 	"log/slog"
 	"slices"
-
-	"tabraft/raft/node"
 )
 
 // withID returns a logger whose every line names its server, so that the lines of several servers can share one log.
-func withID(log node.Logger, id uint64) node.Logger {
+func withID(log Logger, id uint64) Logger {
 	if standard, ok := log.(*slog.Logger); ok {
 		return standard.With("id", id) // unlike a wrapper, this keeps the source lines of the calls
 	}
@@ -17,7 +15,7 @@ func withID(log node.Logger, id uint64) node.Logger {
 
 // prefixedLogger puts the same pairs before those of each line.
 type prefixedLogger struct {
-	log    node.Logger
+	log    Logger
 	prefix []any
 }
 

@@ -12,7 +12,7 @@ import (
 
 // ServeMetrics is an HTTP handler for /metrics, in Prometheus's text format. The manual lists the metrics.
 func (s *Server) ServeMetrics(w http.ResponseWriter, _ *http.Request) {
-	st, isUp := s.Status(), s.Err() == nil
+	st, isUp := s.node.Status(), s.Err() == nil
 	number := func(is bool) int {
 		if is {
 			return 1

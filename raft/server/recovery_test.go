@@ -264,7 +264,7 @@ func TestMovedClusterContinuesOverAWrappedTransport(t *testing.T) {
 		must.Succeed(t, os.CopyFS(cfg.Dir, os.DirFS(m.cfg.Dir)))
 		env, err := realEnvironment(), error(nil)
 		env.Tune = func(c *node.Config) { c.Transport = struct{ node.Transport }{c.Transport} }
-		m.Server, err = startIn(cfg, env)
+		m.Server, err = StartIn(cfg, env)
 		must.Succeed(t, err)
 	}
 	defer stop(all...)

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"sync"
 	"weak"
-
-	"tabraft/raft/node"
 )
 
 // reuse.go: recognizes a state machine that this process has used before. A log without a snapshot is replayed from its
@@ -22,7 +20,7 @@ var errUsedMachine = errors.New("this state machine was used before, and would g
 var usedMemory sync.Map
 
 // isUsed reports whether a state machine has memory, and all of it belongs to machines that noteUsed was called for.
-func isUsed(m node.StateMachine) bool {
+func isUsed(m StateMachine) bool {
 	isNew := func(p *byte) bool {
 		_, found := usedMemory.Load(weak.Make(p))
 		return !found
@@ -31,7 +29,7 @@ func isUsed(m node.StateMachine) bool {
 	return len(memory) > 0 && !slices.ContainsFunc(memory, isNew)
 }
 
-func noteUsed(m node.StateMachine) {
+func noteUsed(m StateMachine) {
 	for _, p := range memoryOf(m) {
 		key := weak.Make(p)
 		if _, known := usedMemory.LoadOrStore(key, nil); !known {
@@ -42,7 +40,7 @@ func noteUsed(m node.StateMachine) {
 
 // memoryOf returns the addresses through which Apply can change a state machine. It returns none for a database, whose
 // checkpoint says which commands it has.
-func memoryOf(m node.StateMachine) []*byte {
+func memoryOf(m StateMachine) []*byte {
 	if !isInMemory(m) {
 		return nil
 	}

@@ -57,10 +57,10 @@ func TestLogIsNeverAppliedToAUsedMachine(t *testing.T) {
 	env := realEnvironment()
 	env.Tune = func(c *node.Config) { c.SnapshotsAtOnce = false } // as in a directory of an earlier release
 	var err error
-	m.Server, err = startIn(m.cfg, env)
+	m.Server, err = StartIn(m.cfg, env)
 	must.Succeed(t, err)
 	m.write("green")
-	m.Node.Stop()
+	m.node.Stop()
 	m.stop()
 	if err := m.tryStart(); !errors.Is(err, errUsedMachine) {
 		t.Fatalf("a restart: %v", err)

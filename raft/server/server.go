@@ -1,34 +1,32 @@
 package server
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
 	"net"
-	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"tabraft/raft"
 	"tabraft/raft/internal/environment"
+	"tabraft/raft/internal/tlsnet"
 	"tabraft/raft/internal/workdir"
 	"tabraft/raft/node"
-	"tabraft/raft/node/tlsnet"
 	"tabraft/raft/node/wal"
 )
 
-// Server is a running server. Use the methods of its Node to propose commands and to get its Status.
+// Server is a running server. Its methods may be called from any goroutine.
 type Server struct {
-	*node.Node
+	node         *node.Node
 	dir          string
 	addresses    map[raft.ID]string
-	machine      node.StateMachine
+	machine      StateMachine
 	network      *tlsnet.Transport
 	certificates certificates
-	log          node.Logger
+	log          Logger
 	changes      leaderChanges
 	tenure       atomic.Pointer[tenure]
 	differing    atomic.Uint64 // counts the events of the kind node.EventResultsDiffer
@@ -45,7 +43,7 @@ type Server struct {
 
 // Start starts a server, for the first time or again. It does not wait for other servers. If the server can never
 // rejoin, for example because it was removed, it stops: see Done and Err.
-func Start(cfg Config) (*Server, error) { return startIn(cfg, realEnvironment()) }
+func Start(cfg Config) (*Server, error) { return StartIn(cfg, realEnvironment()) }
 
 func realEnvironment() environment.Environment {
 	return environment.Environment{
@@ -54,9 +52,9 @@ func realEnvironment() environment.Environment {
 	}
 }
 
-func init() { environment.StartServer = startIn }
-
-func startIn(cfg Config, env environment.Environment) (_ *Server, err error) {
+// StartIn is Start with a simulated disk, clock and network. It is for package clustertest, and other modules cannot
+// call it.
+func StartIn(cfg Config, env environment.Environment) (_ *Server, err error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.Default()
 	}
@@ -111,7 +109,7 @@ func startIn(cfg Config, env environment.Environment) (_ *Server, err error) {
 		Rand: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), SnapshotsAtOnce: isInMemory(cfg.Machine),
 		Observer: func(e node.Event) {
 			if e.Message == nil {
-				<-started // logEvent needs s.Node
+				<-started // logEvent needs s.node
 				s.logEvent(e)
 			}
 		},
@@ -128,11 +126,14 @@ func startIn(cfg Config, env environment.Environment) (_ *Server, err error) {
 	s.close = append(s.close, s.network.Close)
 	c.Transport = s.network
 	env.Tune(&c)
-	if s.Node, err = node.StartConcurrent(c, keepingStore{snapshots, s}); err != nil {
+	if s.node, err = node.StartConcurrent(c, keepingStore{snapshots, s}); err != nil {
 		return nil, err
 	}
 	noteUsed(cfg.Machine)
-	s.network.Attach(s.Node)
+	if env.Started != nil {
+		env.Started(s.node)
+	}
+	s.network.Attach(s.node)
 	if cfg.TLS == nil {
 		s.certificates.host, _, _ = net.SplitHostPort(cfg.addresses()[c.ID]) // validate has checked the address
 	}
@@ -145,9 +146,9 @@ func startIn(cfg Config, env environment.Environment) (_ *Server, err error) {
 }
 
 // openLog reads a log, but only its end if the state machine is likely to have the rest.
-func openLog(records wal.Store, machine node.StateMachine) (*wal.Log, error) {
-	_, onDisk := machine.(node.DiskMachine)
-	if _, streams := machine.(node.Streamer); onDisk && streams {
+func openLog(records wal.Store, machine StateMachine) (*wal.Log, error) {
+	_, onDisk := machine.(DiskMachine)
+	if _, streams := machine.(Streamer); onDisk && streams {
 		return wal.OpenAtBookmark(records)
 	}
 	return wal.Open(records)
@@ -157,75 +158,27 @@ func listen(network environment.Network, cfg tlsnet.Config) (*tlsnet.Transport, 
 	if network == nil {
 		return tlsnet.Listen(cfg)
 	}
-	return environment.NewTransport.(func(tlsnet.Config, environment.Network) *tlsnet.Transport)(cfg, network), nil
+	return tlsnet.Over(cfg, network), nil
 }
 
-// View is a linearizable read. It calls look once this server's state machine has applied everything that was committed
-// before the call. No command is applied while look runs, so look must not block. View fails with node.ErrNoLeader if
-// no leader answers within node.ProposeTimeout.
-//
-// look runs on the state machine's goroutine, so it must not call runtime.Goexit, as t.Fatal does. If it panics, View
-// logs the stack and panics with the same value, and the server keeps running.
-func (s *Server) View(look func()) error { return s.ViewContext(context.Background(), look) }
+// Done returns a channel that is closed when the server has stopped, whether by Close or by itself.
+func (s *Server) Done() <-chan struct{} { return s.node.Done() }
 
-// ViewContext is like View, but fails with the context's error if the context ends first. look is never called after
-// ViewContext has returned.
-func (s *Server) ViewContext(ctx context.Context, look func()) error {
-	return s.view(ctx, func(node.ReadResult) { look() })
-}
-
-func (s *Server) view(ctx context.Context, look func(node.ReadResult)) error {
-	if err := ctx.Err(); err != nil {
-		return err
-	}
-	var decided atomic.Bool // set by whichever finishes first, the read or the context
-	done := make(chan error, 1)
-	var panicked any
-	s.ReadFunc(0, func(at node.ReadResult, err error) {
-		if !decided.Swap(true) && err == nil {
-			panicked = s.catchPanic(func() { look(at) })
-		}
-		done <- err
-	})
-	var err error
-	select {
-	case err = <-done:
-	case <-ctx.Done():
-		if !decided.Swap(true) {
-			return ctx.Err()
-		}
-		err = <-done
-	}
-	if panicked != nil {
-		panic(panicked)
-	}
-	return err
-}
-
-// catchPanic calls f, and returns the value with which it panicked, or nil. It logs the stack, because a new panic on
-// another goroutine does not show it.
-func (s *Server) catchPanic(f func()) (panicked any) {
-	defer func() {
-		if panicked = recover(); panicked != nil {
-			s.log.Warn("a read has panicked", "panic", panicked, "stack", string(debug.Stack()))
-		}
-	}()
-	f()
-	return nil
-}
+// Err returns the reason why the server has stopped, or nil while it runs.
+func (s *Server) Err() error { return s.node.Err() }
 
 // Close stops the server. If it is the leader, it first hands leadership to another server. Close may be called
 // several times, also concurrently, and each call returns when the server has stopped.
 func (s *Server) Close() error {
 	s.awaitFirstSnapshot()
-	s.HandOver()
+	s.node.HandOver()
 	return s.closeAll()
 }
 
 // Stop is like Close, but does not hand leadership over, and logs an error instead of returning it.
 func (s *Server) Stop() {
 	s.awaitFirstSnapshot()
-	s.Node.Stop()
+	s.node.Stop()
 	if err := s.closeAll(); err != nil {
 		s.log.Warn("closing the server has failed", "error", err)
 	}

@@ -20,10 +20,10 @@ import (
 func (s *Server) ServeStatus(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	if err := s.Err(); err != nil {
-		fmt.Fprintf(w, "Server %d has stopped: %v\n", s.Status().ID, err)
+		fmt.Fprintf(w, "Server %d has stopped: %v\n", s.node.Status().ID, err)
 		return
 	}
-	writeStatus(w, s.Status(), s.addresses)
+	writeStatus(w, s.node.Status(), s.addresses)
 }
 
 // unknown stands for a value that this server does not have.

@@ -7,8 +7,7 @@ import (
 	"errors"
 	"time"
 
-	"tabraft/raft/node"
-	"tabraft/raft/node/tlsnet"
+	"tabraft/raft/internal/tlsnet"
 )
 
 // tls.go: the server's TLS configuration, and the expiry of its certificates.
@@ -128,7 +127,7 @@ func (w *certificates) read(now time.Time) (own, ca *x509.Certificate, err error
 }
 
 // check warns if a certificate expires soon or cannot be used.
-func (w *certificates) check(now time.Time, log node.Logger) {
+func (w *certificates) check(now time.Time, log Logger) {
 	soon := func(c *x509.Certificate) bool {
 		return c != nil && c.NotAfter.Sub(now) < min(warnBefore, c.NotAfter.Sub(c.NotBefore)/5)
 	}

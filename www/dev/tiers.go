@@ -17,7 +17,7 @@ import (
 var (
 	// racePackages are tested again with the race detector. The other packages have no concurrency of their own.
 	racePackages = []string{
-		"raft/node", "raft/node/tlsnet", "raft/node/wal", "raft/server", "raft/server/clustertest",
+		"raft/node", "raft/internal/tlsnet", "raft/node/wal", "raft/server", "raft/server/clustertest",
 		"raft/lab/labrpc", "raft/lab/harness/room", "raft/lab/textbook",
 		"signaling", "signaling/client", "signaling/relay",
 		"wasm/internal/browser", "wasm/cmd/labroom", "wasm/internal/mesh", "wasm/tab",

@@ -1,5 +1,4 @@
-// Package environment lets a simulation run package server with its own disk, clock and network, without adding
-// names to the stable packages.
+// Package environment lets a simulation run package server with its own disk, clock and network.
 package environment
 
 import (
@@ -19,6 +18,8 @@ type Environment struct {
 	Network Network
 	// Tune may change the node's settings just before it starts.
 	Tune func(*node.Config)
+	// Started, if set, gets the node.
+	Started func(*node.Node)
 }
 
 // Network accepts and dials the connections of one server. They need no encryption.
@@ -26,9 +27,3 @@ type Network interface {
 	net.Listener
 	Dial(ctx context.Context, address string) (net.Conn, error)
 }
-
-// The packages server and tlsnet set these functions. Their types cannot be named here without an import cycle.
-var (
-	StartServer  any // func(server.Config, Environment) (*server.Server, error)
-	NewTransport any // func(tlsnet.Config, Network) *tlsnet.Transport
-)

@@ -268,7 +268,7 @@ var scriptedMutants = []script{
 	{"server/internal/servertest.TestMovedDirectoryTakesOverInEitherOrder", []patch{
 		{"a copy keeps its admission", nodeRecovery, "r.history.Admitted = raft.Position{} ", ""},
 		{"AssumeRollback hides a copy", serverStart, "cmp.Or(r.Suspect, ", "cmp.Or("},
-		{"the listed address is not dialed", "node/tlsnet/transport.go", "signal(old.contested)", ""},
+		{"the listed address is not dialed", "internal/tlsnet/transport.go", "signal(old.contested)", ""},
 	}},
 	{"server/internal/servertest.TestRestartOrChownKeepsTheAdmission", []patch{
 		{"every recovery is a new admission", nodeRecovery, " && r.stored.Suspect != recovery.AssumedRollback", ""},

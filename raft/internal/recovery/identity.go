@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/lineage"
 )
 
 // identity.go: chooses between two machines that claim one id in one history, as when a replaced machine boots again.
@@ -23,7 +22,7 @@ const sharedAfter = 2 * time.Second
 // maxTwins limits the refused servers that are tracked. Further ones are refused without being told why.
 const maxTwins = 6
 
-// Errors of Node.Screen.
+// Errors of node.Node.Screen.
 var (
 	ErrOtherHistory = errors.New("it has another history")
 	ErrIDInUse      = errors.New("its id belongs to another connection or directory")
@@ -34,20 +33,6 @@ var (
 
 // ErrTwin is the warning for the machine that keeps a shared id.
 var ErrTwin = errors.New("another machine uses this one's id, and is refused: turn that machine off")
-
-// Node is what the packages tlsnet and server need from a node.Node, beyond its stable methods.
-type Node interface {
-	// Attach says that the transport screens its connections, and dials the given servers.
-	Attach(servers []raft.ID)
-	// Screen returns an error if the transport must close the connection over which a report has come. displaces is set
-	// if this connection replaces another machine's or, with an error, if it would have done so had it been dialed.
-	Screen(from Peer, report string) (displaces bool, err error)
-	Lineage() lineage.Record
-	Rivals() []Rival
-}
-
-// NodeOf returns the Node of a *node.Node. Package node sets it.
-var NodeOf func(node any) Node
 
 // Peer is the other end of a connection. Dialed is set if it has answered at the address that is listed for its id.
 type Peer struct {

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"tabraft/raft/node"
+	"tabraft/raft/server"
 )
 
 // agree.go: compares the states of the running servers.
@@ -53,7 +54,7 @@ func (c *Cluster[M]) readStates() (states []*state) {
 		s := &state{id: i + 1}
 		states = append(states, s)
 		reads.Add(1)
-		m.server.ReadFunc(0, func(at node.ReadResult, err error) {
+		m.node.ReadFunc(0, func(at node.ReadResult, err error) {
 			defer reads.Done()
 			s.err = err
 			if err == nil {
@@ -67,8 +68,8 @@ func (c *Cluster[M]) readStates() (states []*state) {
 }
 
 // snapshotOf and restore call the methods that a server would call.
-func snapshotOf(m node.StateMachine) ([]byte, error) {
-	streamer, ok := m.(node.Streamer)
+func snapshotOf(m server.StateMachine) ([]byte, error) {
+	streamer, ok := m.(server.Streamer)
 	if !ok {
 		return m.Snapshot()
 	}
@@ -77,8 +78,8 @@ func snapshotOf(m node.StateMachine) ([]byte, error) {
 	return b.Bytes(), err
 }
 
-func restore(m node.StateMachine, snapshot []byte) error {
-	if streamer, ok := m.(node.Streamer); ok {
+func restore(m server.StateMachine, snapshot []byte) error {
+	if streamer, ok := m.(server.Streamer); ok {
 		return streamer.RestoreStream(bytes.NewReader(snapshot))
 	}
 	return m.Restore(bytes.Clone(snapshot))

@@ -28,7 +28,7 @@ const (
 
 // Cluster is a test's servers. Their ids count from 1. Only the test's own goroutine may call its methods, which fail
 // the test if they cannot do their work.
-type Cluster[M node.StateMachine] struct {
+type Cluster[M server.StateMachine] struct {
 	t          testing.TB
 	newMachine func() M
 	network    *network
@@ -39,9 +39,10 @@ type Cluster[M node.StateMachine] struct {
 }
 
 // member is a server's directory, with its latest incarnation.
-type member[M node.StateMachine] struct {
+type member[M server.StateMachine] struct {
 	dir     string
 	server  *server.Server
+	node    *node.Node
 	machine M
 }
 
@@ -49,15 +50,15 @@ func (m *member[M]) isUp() bool { return m.server != nil && m.server.Err() == ni
 
 // Run starts the given number of servers, and calls test. Afterwards it heals the network, restarts each server from a
 // snapshot, and checks the state machine. newMachine is called for each start and for the checks, and must return an
-// empty machine that shares no state with another. For a node.DiskMachine, it must open a new database.
-func Run[M node.StateMachine](t *testing.T, servers int, newMachine func() M, test func(*testing.T, *Cluster[M])) {
+// empty machine that shares no state with another. For a server.DiskMachine, it must open a new database.
+func Run[M server.StateMachine](t *testing.T, servers int, newMachine func() M, test func(*testing.T, *Cluster[M])) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		run(t, servers, newMachine, func(c *Cluster[M]) { test(t, c) })
 	})
 }
 
-func run[M node.StateMachine](t testing.TB, servers int, newMachine func() M, test func(*Cluster[M])) {
+func run[M server.StateMachine](t testing.TB, servers int, newMachine func() M, test func(*Cluster[M])) {
 	c := &Cluster[M]{t: t, newMachine: newMachine, network: newNetwork(), tls: newTLS(t), history: newHistory()}
 	if servers < 1 {
 		t.Fatalf("a cluster needs a server, and this one has %d", servers)
@@ -84,7 +85,7 @@ func (c *Cluster[M]) restartAll() {
 	c.Heal()
 	var ids []int
 	for i, m := range c.members {
-		if m.server != nil && errors.Is(m.server.Err(), node.ErrRemoved) {
+		if m.server != nil && errors.Is(m.server.Err(), server.ErrRemoved) {
 			continue
 		}
 		ids = append(ids, i+1)
@@ -131,8 +132,7 @@ func (c *Cluster[M]) Start(id int) {
 	c.Stop(id)
 	m, machine := c.member(id), c.newMachine()
 	snapshotIsDue := make(chan struct{}, 1)
-	start := environment.StartServer.(func(server.Config, environment.Environment) (*server.Server, error))
-	s, err := start(server.Config{
+	s, err := server.StartIn(server.Config{
 		ID: uint64(id), Servers: c.addresses, Dir: m.dir, Machine: c.history.record(machine), TLS: c.tls,
 		Logger: slog.New(slog.NewTextHandler(c.t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn})),
 	}, environment.Environment{
@@ -140,6 +140,7 @@ func (c *Cluster[M]) Start(id int) {
 		Clock:   node.NewSystemClock(),
 		Network: c.network.listen(c.addresses[id-1]),
 		Tune:    func(cfg *node.Config) { c.tune(cfg, snapshotIsDue) },
+		Started: func(n *node.Node) { m.node = n },
 	})
 	if err != nil {
 		c.t.Fatal(err)
@@ -208,7 +209,7 @@ func (m *member[M]) leads() bool {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 10*pollInterval)
 	defer cancel()
-	_, err := m.server.Read(ctx)
+	_, err := m.node.Read(ctx)
 	return err == nil && m.server.Status().Role == raft.Leader
 }
 
@@ -228,7 +229,7 @@ func (c *Cluster[M]) await(what string, holds func() bool) {
 	for end := time.Now().Add(waitLimit); ; time.Sleep(pollInterval) {
 		done := holds()
 		for i, m := range c.members {
-			if err := m.server.Err(); err != nil && !errors.Is(err, node.ErrStopped) && !errors.Is(err, node.ErrRemoved) {
+			if err := m.server.Err(); err != nil && !errors.Is(err, server.ErrStopped) && !errors.Is(err, server.ErrRemoved) {
 				c.t.Fatalf("server %d has stopped: %v", i+1, err)
 			}
 		}

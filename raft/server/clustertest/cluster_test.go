@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/node"
+	"tabraft/raft/server"
 	"tabraft/raft/testkit/must"
 )
 
@@ -89,7 +89,7 @@ func (q *queue) Restore(data []byte) error {
 	return nil
 }
 
-// streamingQueue is a node.Streamer, so nobody should call its Snapshot or Restore.
+// streamingQueue is a server.Streamer, so nobody should call its Snapshot or Restore.
 type streamingQueue struct{ *queue }
 
 func (streamingQueue) Snapshot() ([]byte, error) { panic("not streamed") }
@@ -105,13 +105,13 @@ func (q streamingQueue) RestoreStream(r io.Reader) error {
 	return errors.Join(err, q.queue.Restore(data))
 }
 
-// databaseQueue is a node.DiskMachine.
+// databaseQueue is a server.DiskMachine.
 type databaseQueue struct{ *queue }
 
 func (databaseQueue) Checkpoint() ([]byte, error) { return nil, nil }
 func (q databaseQueue) Reset() error              { clear(q.Jobs); q.Next = 0; return nil }
 
-func (q databaseQueue) ApplyBatch(commands []node.Command, _ []byte) (results [][]byte, err error) {
+func (q databaseQueue) ApplyBatch(commands []server.Command, _ []byte) (results [][]byte, err error) {
 	for _, c := range commands {
 		results = append(results, q.Apply(c.Index, c.Data))
 	}
@@ -143,7 +143,7 @@ func untilGoexit(f func()) {
 }
 
 // failureOf runs a short test of a queue without any fault of the servers, and returns its failure.
-func failureOf[M node.StateMachine](t *testing.T, newMachine func() M) string {
+func failureOf[M server.StateMachine](t *testing.T, newMachine func() M) string {
 	f := &failures{}
 	synctest.Test(t, func(t *testing.T) {
 		f.TB = t
@@ -244,7 +244,7 @@ func TestPartitionedLeaderIsReplacedAndCatchesUpByASnapshot(t *testing.T) {
 		for range 30 {
 			c.Propose([]byte("add b"))
 		}
-		if err := c.Server(old).View(func() {}); !errors.Is(err, node.ErrNoLeader) || c.Leader() == old {
+		if err := c.Server(old).View(func() {}); !errors.Is(err, server.ErrNoLeader) || c.Leader() == old {
 			t.Fatalf("behind the partition, a read ends with %v", err)
 		}
 		c.Heal()

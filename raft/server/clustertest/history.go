@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"sync"
 
-	"tabraft/raft/node"
+	"tabraft/raft/server"
 )
 
 // history.go: records what the servers' state machines do.
@@ -72,27 +72,27 @@ func (h *history) add(s step, hasSnapshots bool) {
 
 // record returns a machine that passes all calls on to m. A machine with a database is returned as it is, because a
 // replay would need a new database for each command.
-func (h *history) record(m node.StateMachine) node.StateMachine {
+func (h *history) record(m server.StateMachine) server.StateMachine {
 	if _, onDisk := m.(interface {
-		ApplyBatch([]node.Command, []byte) ([][]byte, error)
+		ApplyBatch([]server.Command, []byte) ([][]byte, error)
 	}); onDisk {
 		return m
 	}
 	r := &recorder{m, h}
-	if streamer, ok := m.(node.Streamer); ok {
+	if streamer, ok := m.(server.Streamer); ok {
 		return streamingRecorder{r, streamer}
 	}
 	return r
 }
 
 type recorder struct {
-	node.StateMachine
+	server.StateMachine
 	history *history
 }
 
 type streamingRecorder struct {
 	*recorder
-	node.Streamer
+	server.Streamer
 }
 
 func (r *recorder) Apply(index uint64, command []byte) []byte {
@@ -112,9 +112,9 @@ func (r *recorder) Apply(index uint64, command []byte) []byte {
 	return s.result
 }
 
-// Upgrade implements node.Upgrader.
+// Upgrade implements server.Upgrader.
 func (r *recorder) Upgrade(version uint8) error {
-	if m, ok := r.StateMachine.(node.Upgrader); ok {
+	if m, ok := r.StateMachine.(server.Upgrader); ok {
 		return m.Upgrade(version)
 	}
 	return fmt.Errorf("this state machine has no commands of version %d", version)

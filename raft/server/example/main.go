@@ -22,7 +22,6 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"tabraft/raft"
 	"tabraft/raft/server"
 )
 
@@ -115,7 +114,7 @@ func serveOperators(s *server.Server, address string) {
 		}
 		ctx, cancel := context.WithTimeout(r.Context(), 30*time.Second) // without a leader, Remove keeps waiting
 		defer cancel()
-		if err := s.Remove(ctx, raft.ID(member)); err != nil {
+		if err := s.Remove(ctx, server.ID(member)); err != nil {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 			return
 		}

@@ -70,7 +70,7 @@ var (
 		"machine returns the bytes that it got, or move the database away to have it rebuilt")
 	ErrForeignDatabase = errors.New("the database belongs to another cluster, and may be the last copy of its data: " +
 		"correct the path, or move the database away and keep it, because the new one gets only this cluster's data")
-	errNoDiskMachine = errors.New("the state machine has ApplyBatch, but is no node.DiskMachine")
+	errNoDiskMachine = errors.New("the state machine has ApplyBatch, but is no server.DiskMachine")
 	ErrUsedDatabase  = errors.New("the state machine must have a new database, because its state would be replaced")
 )
 

@@ -11,7 +11,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
-	"tabraft/raft/node"
+	"tabraft/raft/server"
 )
 
 // The bucket tickets maps each customer to a number. Its sequence is the last number that was given out.
@@ -25,8 +25,8 @@ var (
 type tickets struct{ db *bolt.DB }
 
 var (
-	_ node.DiskMachine = tickets{}
-	_ node.Streamer    = tickets{}
+	_ server.DiskMachine = tickets{}
+	_ server.Streamer    = tickets{}
 )
 
 func openTickets(path string) (tickets, error) {
@@ -47,7 +47,7 @@ func openTickets(path string) (tickets, error) {
 	})
 }
 
-func (t tickets) ApplyBatch(commands []node.Command, checkpoint []byte) (results [][]byte, err error) {
+func (t tickets) ApplyBatch(commands []server.Command, checkpoint []byte) (results [][]byte, err error) {
 	err = t.db.Update(func(tx *bolt.Tx) error {
 		for _, command := range commands {
 			result, err := sell(tx.Bucket(ticketsBucket), command.Data)

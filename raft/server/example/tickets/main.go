@@ -19,7 +19,6 @@ import (
 	"strings"
 	"time"
 
-	"tabraft/raft/node"
 	"tabraft/raft/server"
 )
 
@@ -69,7 +68,7 @@ func main() {
 
 func respond(w http.ResponseWriter, ticket string, err error) {
 	switch {
-	case errors.Is(err, node.ErrOverloaded):
+	case errors.Is(err, server.ErrOverloaded):
 		http.Error(w, err.Error(), http.StatusTooManyRequests)
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)

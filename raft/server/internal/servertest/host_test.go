@@ -20,8 +20,6 @@ import (
 	"tabraft/raft/server"
 )
 
-var startServer = environment.StartServer.(func(server.Config, environment.Environment) (*server.Server, error))
-
 // unusedTLS satisfies server.Start. The simulated network does not encrypt.
 var unusedTLS = &tls.Config{RootCAs: x509.NewCertPool(), Certificates: []tls.Certificate{{}}}
 
@@ -52,7 +50,8 @@ type host struct {
 
 // incarnation is a server from one start to the next crash.
 type incarnation struct {
-	*server.Server
+	*node.Node
+	server   *server.Server
 	id       raft.ID
 	endpoint *endpoint
 	disk     *disk
@@ -64,6 +63,9 @@ type incarnation struct {
 	majority bool // it was started with Config.BootstrapWithMajority
 	intact   bool // it has the history of the last fault-free period
 }
+
+// AcceptLoss hides that of the node, because the operator looks for the server's warning.
+func (inc *incarnation) AcceptLoss() { inc.server.AcceptLoss() }
 
 // listOf returns the Config.Servers that names the given machines. Of two with one id, it names the later.
 func listOf(hosts ...*host) (list []string) {
@@ -102,12 +104,12 @@ func (c *cluster) start(s *host) {
 	started := make(chan struct{})
 	defer close(started)
 	var err error
-	inc.Server, err = startServer(server.Config{
+	inc.server, err = server.StartIn(server.Config{
 		ID: uint64(s.id), Servers: s.list, Dir: s.dir, Join: s.join, Restore: s.restore,
 		BootstrapWithMajority: s.majority, AssumeRollback: c.assumeRollback, Machine: machine,
 		TLS: unusedTLS, Logger: s.log, HeartbeatInterval: 150 * time.Millisecond,
 	}, environment.Environment{Disk: inc.disk.wrap, Clock: c.clock, Network: inc.endpoint,
-		Tune: func(cfg *node.Config) { c.tune(cfg, inc, started) }})
+		Tune: func(cfg *node.Config) { c.tune(cfg, inc, started) }, Started: func(n *node.Node) { inc.Node = n }})
 	switch {
 	case err == nil:
 		s.incarnation, s.staleLength, s.majority = inc, false, false
@@ -167,7 +169,7 @@ func (c *cluster) crash(s *host, powerCut bool) {
 	inc.endpoint.crash(powerCut)
 	close(inc.disk.off)
 	inc.machine.resume()
-	_ = inc.Close() // Close fails if a write was interrupted
+	_ = inc.server.Close() // Close fails if a write was interrupted
 	if c.onDisk {
 		c.closeDatabase(s, powerCut)
 	}
@@ -190,7 +192,7 @@ func (s *host) noteDurable() {
 // metric returns the value of a metric, or "0" if there is no such metric.
 func (inc *incarnation) metric(name string) string {
 	w := httptest.NewRecorder()
-	inc.ServeMetrics(w, nil)
+	inc.server.ServeMetrics(w, nil)
 	for line := range strings.Lines(w.Body.String()) {
 		if value, ok := strings.CutPrefix(line, name+" "); ok {
 			return strings.TrimSpace(value)

@@ -40,7 +40,7 @@ type backup struct {
 func (c *cluster) takeBackup() backup {
 	var content bytes.Buffer
 	b := backup{c.newDir(), locked(c.checker, func() history { return c.main.longest[:c.main.seen] })}
-	must.Succeed(c.t, pick(c, c.running()).Backup(&content))
+	must.Succeed(c.t, pick(c, c.running()).server.Backup(&content))
 	must.Succeed(c.t, os.WriteFile(b.file, content.Bytes(), 0o600))
 	return b
 }

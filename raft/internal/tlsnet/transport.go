@@ -107,18 +107,17 @@ func (t *Transport) withTLS(raw net.Conn, to raft.ID) net.Conn {
 	return tls.Client(raw, forDialing(t.cfg.TLS, host))
 }
 
-func init() {
-	environment.NewTransport = func(cfg Config, network environment.Network) *Transport {
-		t := newTransport(cfg, network, network.Dial)
-		t.secure = func(raw net.Conn, _ raft.ID) net.Conn { return raw }
-		return t
-	}
+// Over is like Listen, for a simulated network, which needs no TLS.
+func Over(cfg Config, network environment.Network) *Transport {
+	t := newTransport(cfg, network, network.Dial)
+	t.secure = func(raw net.Conn, _ raft.ID) net.Conn { return raw }
+	return t
 }
 
 // Attach starts accepting and dialing connections for a running node. It must be called only once.
 func (t *Transport) Attach(n *node.Node) {
 	t.node = n
-	recovery.NodeOf(n).Attach(t.Servers())
+	n.ExpectScreening(t.Servers())
 	t.running.Go(t.accept)
 	for id, address := range t.cfg.Servers {
 		if id != t.cfg.ID {
@@ -299,7 +298,7 @@ func (t *Transport) handshake(raw net.Conn, to raft.ID) (_ *link, err error) {
 // screen asks the node whether the peer that has sent a report may be connected.
 func (t *Transport) screen(l *link, report string, up bool) (displaces bool, err error) {
 	peer := recovery.Peer{ID: l.peer, Address: l.raw.RemoteAddr().String(), Dialed: l.dialer == t.cfg.ID, Up: up}
-	return recovery.NodeOf(t.node).Screen(peer, report)
+	return t.node.Screen(peer, report)
 }
 
 func (t *Transport) hello(conn net.Conn, to raft.ID) error {
