@@ -30,9 +30,9 @@
 //	go mod edit -replace tabraft=HOST/tabraft.git@main && go get tabraft
 //	go mod edit -replace tabraft=../tabraft && go get tabraft
 //
-// Then import tabraft/raft/server for a complete replicated server, tabraft/raft/node for a network or storage of your
-// own, or tabraft/raft for the algorithm alone. In a release, the module path is the repository's address, so only this
-// line is needed, and the packages are HOST/tabraft/raft and so on:
+// Then import tabraft/raft/server for a complete replicated server, or tabraft/raft for the algorithm alone. In a
+// release, the module path is the repository's address, so only this line is needed, and the packages are
+// HOST/tabraft/raft and so on:
 //
 //	go get HOST/tabraft@v1.0.0
 //

@@ -21,9 +21,6 @@ type Bootstrap struct {
 	First *raft.Save
 	// Digest identifies First. Servers with different digests do not bootstrap a cluster together.
 	Digest uint64
-	// State identifies the state in which the state machine begins, or is 0. Servers that both have one bootstrap a
-	// cluster together only if it is the same.
-	State uint64
 	// Cluster is this server's proposal for the cluster's id. It must be random and not 0. A server that keeps its
 	// proposal until it leaves PhaseBootstrap can resume after a crash even while another initial voter is down. The
 	// server must discard the proposal after that phase, and after a rollback, because other servers take it as proof
@@ -62,7 +59,7 @@ func beginBootstrap(cfg *Config, core *raft.Core) (*bootstrapping, error) {
 		return nil, errors.New("a Bootstrap needs a Cluster, and this server among its voters")
 	}
 	return &bootstrapping{first: b.First, Bootstrap: recovery.Bootstrap{
-		Self: cfg.ID, First: first.Report(), Proposal: b.Cluster, Digest: b.Digest, State: b.State,
+		Self: cfg.ID, First: first.Report(), Proposal: b.Cluster, Digest: b.Digest, Initial: cfg.InitialState,
 		Majority: cfg.BootstrapWithMajority, Restores: b.First.Snapshot != nil,
 	}}, nil
 }
@@ -84,6 +81,7 @@ func (n *Node) findCluster(now time.Duration) {
 		// A directory keeps its JoinID, because it may have been removed before it got an entry.
 		joinID := cmp.Or(r.history.JoinID, recovery.NewJoinID())
 		r.bootstrap, r.history = nil, recovery.History{Joining: true, JoinID: joinID}
+		r.history.Initial = recovery.InitialOf(cluster, r.heard)
 		r.noteLoss(n.core, now, recovery.EmptyStorage)
 		r.save()
 		n.enterCluster(cluster)
@@ -99,20 +97,22 @@ func (n *Node) findCluster(now time.Duration) {
 
 func (n *Node) advanceBootstrap(now time.Duration) {
 	r := &n.recovery
-	switch d := r.bootstrap.Decide(now, r.heard); d.Cluster {
-	case 0:
+	switch d := r.bootstrap.Decide(now, r.heard); {
+	case d.Cluster == 0:
 		r.setStatus(n.emit, RecoveryStatus{Phase: PhaseBootstrap, Waiting: d.Waiting, Mismatched: d.Mismatched})
+	case d.Source != raft.None && !n.fetchInitialState(now, d):
+		r.setStatus(n.emit, RecoveryStatus{Phase: PhaseBootstrap, Waiting: []raft.ID{d.Source}})
 	default:
-		r.history.Proposals = d.Proposals
+		r.history.Proposals, r.history.Initial = d.Proposals, d.Initial
 		r.save()
 		n.membership.entering = true
-		go n.completeBootstrap(d.Cluster, r.bootstrap.first)
+		go n.completeBootstrap(d, r.bootstrap.firstSave(d.Initial))
 	}
 }
 
 // completeBootstrap stores the cluster's id and the first save, and then runs the server with them. After a crash
 // between the two writes, the log is still empty.
-func (n *Node) completeBootstrap(cluster uint64, first *raft.Save) {
+func (n *Node) completeBootstrap(d recovery.Decision, first *raft.Save) {
 	st := storedAfter(first)
 	begin := func(err error) {
 		n.call(func() {
@@ -123,15 +123,13 @@ func (n *Node) completeBootstrap(cluster uint64, first *raft.Save) {
 				n.end(fmt.Errorf("bootstrapping the cluster: %w", err))
 				return
 			}
-			n.cluster, n.recovery.bootstrap = cluster, nil
+			n.cluster, n.recovery.bootstrap = d.Cluster, nil
 			n.membership.changes++
 		}, func(error) {})
 	}
-	if n.cfg.Admitted != nil {
-		if err := n.cfg.Admitted(cluster); err != nil {
-			begin(err)
-			return
-		}
+	if err := n.storeCluster(d.Cluster, d.Initial); err != nil {
+		begin(err)
+		return
 	}
 	n.cfg.Storage.Save(first, begin)
 }

@@ -46,9 +46,14 @@ type Config struct {
 	// see withhold.go. Once it has returned true, it must keep doing so. It is only for Start. The event loop calls it,
 	// so it must not block.
 	WithholdsPast func() bool
-	// SnapshotsAtOnce makes a server without a snapshot take one as soon as a leader has committed an entry, and makes
-	// a leader send a snapshot to a server with an empty log. So the state in which a Machine begins matters only at
-	// the cluster's first start. It is only for StartConcurrent.
+	// InitialState is the result of InitialStateOf, on a server with empty storage. A cluster that this server creates
+	// begins in that state. Before the server enters a cluster that has begun in another one, it calls KeepInitialState
+	// on the state machine's goroutine, and stops after an error. Both are only for StartConcurrent.
+	InitialState     string
+	KeepInitialState func() error
+	// SnapshotsAtOnce is for a log that has begun without an InitialState. It makes a server without a snapshot take one
+	// as soon as a leader has committed an entry, and makes a leader send a snapshot to a server with an empty log. So no
+	// later Machine's own state matters. It is only for StartConcurrent.
 	SnapshotsAtOnce bool
 	// Grace is meant for tests. If it is set, it returns the argument for raft.Core.SetGrace. The event loop calls it,
 	// so it must not block.

@@ -38,7 +38,7 @@ func (w *worker) compareResult(index uint64, result []byte) {
 	if isSecond {
 		delete(w.uncompared, index)
 		if sum != first {
-			w.n.emit(Event{Kind: EventResultsDiffer, Index: index})
+			w.n.emit(Event{Kind: EventResultsDiffer, Index: index, Result: result})
 		}
 		return
 	}

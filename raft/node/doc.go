@@ -42,6 +42,7 @@
 // Starting a cluster, and losing data:
 //
 //	bootstrap.go  how an empty server finds its cluster, or bootstraps one
+//	initial.go    the state in which a cluster begins
 //	recovery.go   evidence of lost data; report.go exchanges the storage reports, and package recovery reads them
 //	rivals.go     servers with another history, or with a member's id; foreign.go notices two clusters in a room
 //	protocol.go   servers of releases that cannot run beside this one

@@ -31,7 +31,10 @@ const (
 // fetch is a snapshot file that is being received. Only the event loop uses it.
 type fetch struct {
 	machine.Reference
-	install raft.Message // the leader's latest InstallSnapshot that carries the reference
+	from   raft.ID
+	header wire.Header // of the requests
+	// install is the leader's latest InstallSnapshot that carries the reference. It is nil during a bootstrap.
+	install *raft.Message
 	// Numbers of blocks, with written <= received <= requested.
 	written, received, requested uint64
 	movedAt                      time.Duration // when the transfer last made progress
@@ -64,19 +67,30 @@ func (w *worker) install(now time.Duration, m *raft.Message) error {
 	if err := n.core.Step(now, heartbeat); err != nil {
 		return err
 	}
-	if v := n.core.View(); v.Term != m.Term || v.CommitIndex >= ref.Index || now < w.fetchAgain {
+	if v := n.core.View(); v.Term != m.Term || v.CommitIndex >= ref.Index {
+		return nil
+	}
+	if f := w.fetchFrom(now, m.From, n.header(), ref); f != nil {
+		f.install = new(*m)
+	}
+	return nil
+}
+
+// fetchFrom begins or continues to fetch a file. It returns nil during the pause after a failure.
+func (w *worker) fetchFrom(now time.Duration, from raft.ID, header wire.Header, ref machine.Reference) *fetch {
+	if now < w.fetchAgain {
 		return nil
 	}
 	if w.fetch == nil || w.fetch.Reference != ref {
 		w.beginFetch(now, ref)
 	}
-	f := w.fetch
-	if f.install.From != m.From || now-max(f.movedAt, n.progressAt) >= fetchTimeout+n.latency.networkTime() {
+	n, f := w.n, w.fetch
+	if f.from != from || now-max(f.movedAt, n.progressAt) >= fetchTimeout+n.latency.networkTime() {
 		f.requested, f.movedAt = f.received, now
 	}
-	f.install = *m
+	f.from, f.header = from, header
 	w.requestBlocks(f)
-	return nil
+	return f
 }
 
 func (w *worker) beginFetch(now time.Duration, ref machine.Reference) {
@@ -106,7 +120,7 @@ func (w *worker) beginFetch(now time.Duration, ref machine.Reference) {
 func (w *worker) requestBlocks(f *fetch) {
 	for ; f.requested < min(f.written+min(firstWindow+f.written, fetchWindow), f.Blocks()); f.requested++ {
 		request := wire.Block{Index: f.Index, Sum: f.Sum, Number: f.requested}
-		if !w.n.cfg.Transport.Send(f.install.From, wire.AppendFetch(nil, w.n.header(), request)) {
+		if !w.n.cfg.Transport.Send(f.from, wire.AppendFetch(nil, f.header, request)) {
 			return
 		}
 	}
@@ -122,8 +136,11 @@ func (w *worker) installFetched(f *fetch, err error) {
 		return
 	}
 	f.complete = true
-	if err := w.n.core.Step(now, f.install); err != nil {
-		w.n.reject(f.install.From, err)
+	if f.install == nil {
+		return
+	}
+	if err := w.n.core.Step(now, *f.install); err != nil {
+		w.n.reject(f.from, err)
 	}
 }
 

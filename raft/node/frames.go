@@ -37,8 +37,11 @@ func (n *Node) handleFrame(now time.Duration, peer raft.ID, b []byte) {
 		n.handleJoinReply(f)
 		return
 	}
-	if n.cluster == 0 {
-		return // no cluster has admitted this server yet
+	if n.cluster == 0 { // no cluster has admitted this server yet, but it may be fetching the initial state of one
+		if f.Kind == wire.KindBlock {
+			n.executor.handleBlock(now, f)
+		}
+		return
 	}
 	if !n.checkCluster(&f) || n.recovery.stopAt != 0 {
 		return

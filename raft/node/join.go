@@ -267,11 +267,9 @@ func (n *Node) enterCluster(cluster uint64) {
 		return
 	}
 	n.membership.entering = true
+	initial := n.recovery.history.Initial
 	go func() {
-		var err error
-		if n.cfg.Admitted != nil {
-			err = n.cfg.Admitted(cluster)
-		}
+		err := n.storeCluster(cluster, initial)
 		n.inbox.put(input{kind: inputCall, call: func() {
 			if err != nil {
 				n.end(fmt.Errorf("storing the cluster's id: %w", err))
@@ -287,6 +285,14 @@ func (n *Node) enterCluster(cluster uint64) {
 			n.membership.changes++
 		}})
 	}()
+}
+
+// storeCluster stores the id of a cluster that has begun in the given state. It does not run in the event loop.
+func (n *Node) storeCluster(cluster uint64, initial string) error {
+	if err := n.keepInitialState(initial); err != nil || n.cfg.Admitted == nil {
+		return err
+	}
+	return n.cfg.Admitted(cluster)
 }
 
 // notifyRemoved tells a server that a committed configuration does not contain it, which stops that server. So the

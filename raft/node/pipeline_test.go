@@ -214,3 +214,44 @@ func TestUnsentCommandIsDroppedWhenItsCallerLeaves(t *testing.T) {
 		}
 	})
 }
+
+func TestErrorSaysWhetherACommandCanStillBeApplied(t *testing.T) {
+	cutOff := func(c *workerCluster, s *server) {
+		c.setPartitioned(s, true)
+		time.Sleep(time.Second) // it has lost its leader
+	}
+	for name, test := range map[string]struct {
+		hasSession bool
+		fault      func(*workerCluster, *server)
+		want       error // nil if the command is uncertain
+	}{
+		"without a leader":             {true, cutOff, ErrNoLeader},
+		"without a leader and session": {false, cutOff, ErrNoLeader},
+		"behind its session":           {false, func(*workerCluster, *server) {}, ErrOverloaded},
+		"sent":                         {true, func(*workerCluster, *server) {}, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withWorkers(t, func(t *testing.T, c *workerCluster) {
+				c.three()
+				s := c.anyFollower()
+				if test.hasSession {
+					c.propose(s, "opens a session")
+				}
+				test.fault(c, s)
+				ctx, cancel := context.WithTimeout(t.Context(), time.Microsecond)
+				defer cancel()
+				_, err := s.Propose(ctx, []byte("late"))
+				for _, kind := range []error{ErrNoLeader, ErrOverloaded} {
+					if errors.Is(err, kind) != (kind == test.want) || !errors.Is(err, context.DeadlineExceeded) {
+						t.Errorf("the error is %v", err)
+					}
+				}
+				c.setPartitioned(s, false)
+				c.propose(s, "later")
+				if applied := c.awaitAgreement(); slices.Contains(applied, "late") != (test.want == nil) {
+					t.Errorf("the commands are %q", applied)
+				}
+			})
+		})
+	}
+}

@@ -31,3 +31,9 @@ func StoreSnapshot(store SnapshotStore, index uint64, state func(io.Writer) erro
 	}
 	return &raft.Snapshot{Index: index, Data: ref.Encode(), External: true}, nil
 }
+
+// Capture returns a function that writes the current state of a machine. That must be called exactly once.
+func Capture(m StateMachine) func(io.Writer) error {
+	write, _ := machine.Capture(m)
+	return write
+}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/node/internal/machine"
 )
 
 // snapshot.go: log compaction by snapshots of the state machine (section 7). Every server takes its own snapshots, as
@@ -29,6 +30,8 @@ var (
 	ErrNothingApplied = errors.New("nothing has been applied yet")
 	// ErrSnapshotTooLarge: other servers would not accept the snapshot.
 	ErrSnapshotTooLarge = errors.New("the state is larger than a snapshot may be")
+	// ErrNotEncoded: after StartConcurrent, the state machine has returned an error.
+	ErrNotEncoded = machine.ErrNotEncoded
 )
 
 // snapshots is the state of log compaction. Only the event loop uses it.

@@ -92,13 +92,8 @@ func setClusterIdentity(c *node.Config, log *wal.Log, cfg *Config) error {
 		return log.SetMeta(wal.Meta{ID: id, Cluster: cluster})
 	}
 	if !cfg.Join {
-		var state uint64
-		if log.IsNew() && cfg.Restore == "" {
-			state = initialState(cfg.Machine)
-		}
 		c.Bootstrap = func() (node.Bootstrap, error) {
 			b, err := cfg.bootstrap(log)
-			b.State = state
 			if cfg.Restore != "" {
 				history = storedHistory(log) // now it has the backup's ancestry
 			}

@@ -30,9 +30,9 @@ type Config struct {
 	// certificates of the CAs, which must sign nothing but this cluster's servers. Without it, all servers must share the
 	// Certificate.
 	Certificate, Key, Authority string
-	// Machine must be new for each Start, and begin in the same state on every server, because only commands are
-	// replicated. Servers whose snapshots differ in size do not bootstrap a cluster. Afterwards a snapshot replaces the
-	// state at each Start. If the directory has none, Start refuses a machine that this process has used.
+	// Machine must be new for each Start. A new cluster begins in the state of the machine of the first listed server
+	// that bootstraps it, and that replaces what any other machine has. A server whose machine had another snapshot
+	// first saves it as a backup in Dir. A DiskMachine begins empty instead.
 	Machine StateMachine
 	// Restore is a file with a Backup. A new cluster begins with its state. All Servers need the same file. It is read
 	// only while Dir is empty.

@@ -7,11 +7,12 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"path/filepath"
 	"slices"
-	"sync/atomic"
+	"strings"
 	"testing"
+	"time"
 
-	"tabraft/raft"
 	"tabraft/raft/node"
 	"tabraft/raft/server/internal/fixture"
 	"tabraft/raft/testkit/must"
@@ -124,47 +125,164 @@ func TestLaterStartIgnoresWhatItsMachineHas(t *testing.T) {
 	}
 }
 
-func TestClusterStartsOnlyFromEqualMachines(t *testing.T) {
-	tier.Long(t)
-	for name, wrap := range wrappers {
-		for difference, odd := range map[string]map[string]int{"no data": {}, "other data": loaded(1000)} {
-			t.Run(name+" with "+difference, func(t *testing.T) {
-				all := newMembers(t, 2)
-				all[0].cfg.Machine, all[1].cfg.Machine = wrap(loaded(1)), wrap(odd)
-				start(all...)
-				fixture.Eventually(t, "they notice the difference", func() bool {
-					return slices.Equal(all[0].Status().Recovery.Mismatched, []raft.ID{2})
-				})
-				all[0].awaitLog("the same state")
+// initialBackups returns the backups that a server has made of its machine's own state.
+func (m *member) initialBackups() []string {
+	backups, err := filepath.Glob(filepath.Join(m.cfg.Dir, "initial-*.backup"))
+	must.Succeed(m.t, err)
+	return backups
+}
 
-				all[1].stop()
-				all[1].cfg.Machine = wrap(loaded(1))
-				must.Succeed(t, all[1].tryStart())
-				all[0].write("add")
+// wantSaved checks that a server has named one backup, which starts a cluster with the given state.
+func (m *member) wantSaved(want map[string]int) {
+	m.t.Helper()
+	backups := m.initialBackups()
+	if len(backups) != 1 {
+		m.t.Fatalf("server %d has the backups %q", m.cfg.ID, backups)
+	}
+	m.awaitLog(filepath.Base(backups[0]))
+	restored := newMembers(m.t, 1)[0]
+	restored.cfg.Restore, restored.cfg.Machine = backups[0], &tally{map[string]int{}}
+	start(restored)
+	restored.wantCounts(want)
+	restored.stop()
+}
+
+func TestClusterBeginsInTheStateOfItsFirstServer(t *testing.T) {
+	tier.Long(t)
+	large := map[string]int{}
+	for i := range 100_000 {
+		large[fmt.Sprint("item ", i)] = i
+	}
+	for name, states := range map[string][]map[string]int{
+		"only the first has data": {large, {}, {}},
+		"only the last has data":  {{}, {}, loaded(3)},
+		"data of one size":        {loaded(1), loaded(2), loaded(3)},
+	} {
+		for form, wrap := range wrappers {
+			t.Run(name+" in a "+form, func(t *testing.T) {
+				all := newMembers(t, 3)
+				for i, m := range all {
+					m.cfg.Machine = wrap(maps.Clone(states[i]))
+				}
+				all[0].cfg.ElectionTimeout, all[0].cfg.HeartbeatInterval = time.Minute, 20*time.Millisecond // another leads
+				start(all[2], all[1], all[0])
+				all[1].write("add")
+				want := maps.Clone(states[0])
+				want["add"] = 1
+				for _, m := range all {
+					m.wantCounts(want)
+				}
+				all[2].wantSaved(states[2])
+				if backups := all[0].initialBackups(); len(backups) > 0 {
+					t.Errorf("the first server has saved %q", backups)
+				}
 			})
 		}
 	}
 }
 
-// stampedTally has another snapshot each time, whose stamp happens to have a constant width.
-type stampedTally struct {
-	*tally
-	width int
+func TestLateServerSavesItsOwnState(t *testing.T) {
+	tier.Long(t)
+	all := newMembers(t, 3)
+	for i, m := range all {
+		m.cfg.Machine, m.cfg.BootstrapWithMajority = &tally{loaded(i)}, true
+	}
+	start(all[1:]...)
+	all[2].wantCounts(loaded(1))
+	start(all[0])
+	all[0].wantCounts(loaded(1))
+	all[0].wantSaved(loaded(0))
 }
 
-func (m stampedTally) Snapshot() ([]byte, error) {
-	data, err := m.tally.Snapshot()
-	return append(data, bytes.Repeat([]byte{byte(stamps.Add(1))}, m.width)...), err
+func TestEqualMachinesSaveNothing(t *testing.T) {
+	tier.Long(t)
+	all := startMembers(t, 3)
+	all[2].wipe()
+	all[2].cfg.Join = true
+	start(all[2])
+	all[2].want("green")
+	for _, m := range all {
+		if backups := m.initialBackups(); len(backups) > 0 || strings.Contains(m.out.String(), "another snapshot") {
+			t.Errorf("server %d has saved %q", m.cfg.ID, backups)
+		}
+	}
 }
 
-var stamps atomic.Int64
-
-func TestSnapshotsThatAlwaysDifferAreNotCompared(t *testing.T) {
+// The server is restarted while it waits, and later stops before it could take another snapshot.
+func TestInitialStateSurvivesRestarts(t *testing.T) {
 	tier.Long(t)
 	all := newMembers(t, 2)
-	for i, m := range all {
-		m.cfg.Machine = stampedTally{&tally{map[string]int{}}, 1 + i}
+	for value := range 3 {
+		all[0].stop()
+		all[0].cfg.Machine = &tally{loaded(value)}
+		start(all[0])
+	}
+	if files, _ := filepath.Glob(filepath.Join(all[0].cfg.Dir, "snapshot-*")); len(files) != 1 {
+		t.Errorf("the directory has the snapshots %q", files)
+	}
+	all[1].cfg.Machine = &tally{map[string]int{}}
+	start(all[1])
+	fixture.Eventually(t, "the cluster is created", func() bool { return all[0].Status().Cluster != 0 })
+	stop(all...)
+	for _, m := range all {
+		m.cfg.Machine = &tally{map[string]int{}}
 	}
 	start(all...)
-	all[0].write("add")
+	all[1].wantCounts(loaded(2))
+}
+
+// lineList restores every state that a command has made. The empty one becomes a list with an empty line.
+type lineList struct{ lines []string }
+
+func (l *lineList) Apply(_ uint64, c []byte) []byte { l.lines = append(l.lines, string(c)); return nil }
+func (l *lineList) Snapshot() ([]byte, error)       { return []byte(strings.Join(l.lines, "\n")), nil }
+func (l *lineList) Restore(b []byte) error          { l.lines = strings.Split(string(b), "\n"); return nil }
+
+type streamingLineList struct{ *lineList }
+
+func (l streamingLineList) SnapshotStream() func(io.Writer) error {
+	data, _ := l.Snapshot()
+	return func(w io.Writer) error { _, err := w.Write(data); return err }
+}
+
+func (l streamingLineList) RestoreStream(r io.Reader) error {
+	data, err := io.ReadAll(r)
+	return errors.Join(err, l.Restore(data))
+}
+
+func TestUnusedMachineRestoresNoSnapshotThatEqualsItsOwn(t *testing.T) {
+	tier.Long(t)
+	for _, streams := range []bool{false, true} {
+		all, lists := newMembers(t, 3), map[*member]*lineList{}
+		restart := func(m *member) {
+			m.stop()
+			lists[m] = &lineList{}
+			m.cfg.Machine = lists[m]
+			if streams {
+				m.cfg.Machine = streamingLineList{lists[m]}
+			}
+			start(m)
+		}
+		for _, m := range all {
+			restart(m)
+		}
+		leader, others := leaderOf(t, all...)
+		fixture.Eventually(t, "the leader has a later snapshot of the empty state", func() bool {
+			index, _ := leader.Snapshot(t.Context())
+			return index > 1
+		})
+		leader.write("a")
+		restart(others[0])
+		others[0].write("b")
+		others[1].wipe()
+		restart(others[1])
+		others[1].write("c")
+		for _, m := range all {
+			var got []string
+			fixture.Eventually(t, "a read", func() bool { return m.View(func() { got = lists[m].lines }) == nil })
+			if !slices.Equal(got, []string{"a", "b", "c"}) {
+				t.Errorf("server %d has %q", m.cfg.ID, got)
+			}
+		}
+	}
 }

@@ -3,16 +3,13 @@ package server_test
 import (
 	"context"
 	"fmt"
-	"log"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"tabraft/raft/server"
 	"tabraft/raft/server/clustertest"
-	"tabraft/raft/testkit/doctest"
 	"tabraft/raft/testkit/must"
 )
 
@@ -91,41 +88,6 @@ func TestJobBeginsWhenTheMachineHasCaughtUp(t *testing.T) {
 		c.Server(1).Lead(func(context.Context) { seen <- c.Machine(1).n })
 		if n := <-seen; n != 2 {
 			t.Errorf("the job sees %d of 2 commands", n)
-		}
-	})
-}
-
-// expireRegularly is the job of the guide.
-func expireRegularly(s *server.Server) {
-	s.Lead(func(ctx context.Context) {
-		for tick := time.Tick(time.Second); ; {
-			select {
-			case <-ctx.Done():
-				return
-			case now := <-tick:
-				if _, err := s.Propose(ctx, fmt.Append(nil, "expire ", now.Unix())); err != nil {
-					log.Print("expiring: ", err)
-				}
-			}
-		}
-	})
-}
-
-func TestManualShowsTheJob(t *testing.T) {
-	words := func(text string) string { return strings.Join(strings.Fields(text), " ") }
-	if code := doctest.Blocks(t)[0]; !strings.Contains(words(doctest.Read(t, "raft/server/lead_test.go")), words(code)) {
-		t.Errorf("this file does not contain:\n%s", code)
-	}
-	clustertest.Run(t, 3, newCounter, func(t *testing.T, c *clustertest.Cluster[*counter]) {
-		for id := 1; id <= 3; id++ {
-			expireRegularly(c.Server(id))
-		}
-		c.Leader()
-		time.Sleep(10500 * time.Millisecond)
-		var commands int
-		must.Succeed(t, c.Server(1).View(func() { commands = c.Machine(1).n }))
-		if commands != 10 {
-			t.Errorf("%d commands in 10 s", commands)
 		}
 	})
 }

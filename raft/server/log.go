@@ -1,7 +1,10 @@
 package server
 
 import (
+	"bytes"
+	"encoding/gob"
 	"errors"
+	"reflect"
 	"slices"
 	"time"
 
@@ -72,7 +75,7 @@ func (s *Server) logEvent(e node.Event) {
 				"reason", e.Err)
 		}
 	case node.EventResultsDiffer:
-		if s.differing.Add(1) == 1 {
+		if !isGob(e.Result) && s.differing.Add(1) == 1 {
 			s.logDifferingResults("index", e.Index)
 		}
 	case node.EventExpired:
@@ -115,9 +118,16 @@ func (s *Server) logSlowApply(e node.Event) {
 	}
 }
 
+// isGob reports whether a result is a value in encoding/gob. Each process numbers its types in the order of their first
+// use, so equal values have other bytes on other servers.
+func isGob(result []byte) bool {
+	return gob.NewDecoder(bytes.NewReader(result)).DecodeValue(reflect.Value{}) == nil
+}
+
 func (s *Server) logDifferingResults(pairs ...any) {
-	s.log.Warn("this server and the leader have got different results for one command, so their states may differ: "+
-		"look for map order, clocks and randomness in Apply, and for state that Snapshot or Restore leaves out", pairs...)
+	s.log.Warn("this server and the leader have got different bytes as the result of one command. That is harmless "+
+		"if only the encoding varies, so compare their states. If those differ, look for map order, clocks and "+
+		"randomness in Apply, and for state that Snapshot or Restore leaves out", pairs...)
 }
 
 func (s *Server) noteLeader(l Leadership) {
@@ -139,8 +149,7 @@ func (s *Server) noteLeader(l Leadership) {
 func (s *Server) logRecovery(r node.RecoveryStatus) {
 	switch {
 	case len(r.Mismatched) > 0:
-		s.log.Warn("cannot bootstrap: start all servers with the same list of addresses, the same backup, and state "+
-			"machines in the same state. Add existing data with commands, once the cluster runs",
+		s.log.Warn("cannot bootstrap: start all servers with the same list of addresses, and the same backup",
 			"differing", decimalIDs(r.Mismatched))
 	case r.Reason == node.ErrSuperseded.Error():
 		s.log.Warn("out of service, because another history has replaced this one: telling the other members")

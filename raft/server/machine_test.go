@@ -308,9 +308,10 @@ type hugeMachine struct {
 func (h *hugeMachine) Snapshot() ([]byte, error) { return make([]byte, h.size), nil }
 
 func TestTooLargeStateShowsInLogAndMetrics(t *testing.T) {
-	m, machine := newMembers(t, 1)[0], &hugeMachine{size: 256<<20 + 1}
+	m, machine := newMembers(t, 1)[0], &hugeMachine{}
 	m.cfg.Machine = machine
 	start(m)
+	must.Succeed(t, m.View(func() { machine.size = 256<<20 + 1 }))
 	for range 40 { // enough data to trigger a snapshot
 		m.write(strings.Repeat("x", 190_000))
 	}

@@ -44,7 +44,7 @@ func (s *Server) ServeMetrics(w http.ResponseWriter, _ *http.Request) {
 	write("tabraft_storage_silent_seconds", "How long the disk has not answered.", st.StorageSilent.Seconds())
 	write("tabraft_apply_silent_seconds", "How far the state machine is behind.", st.ApplySilent.Seconds())
 	count("tabraft_refused_commands_total", "Commands that have failed with ErrOverloaded.", st.Refused)
-	count("tabraft_differing_results_total", "Commands whose result here was not the leader's.", s.differing.Load())
+	count("tabraft_differing_results_total", "Commands whose result had other bytes than the leader's.", s.differing.Load())
 	snapshotMetrics(st, write)
 	write("tabraft_recovering", "1 while this server waits to bootstrap, or recovers from a loss of data.",
 		number(st.Recovery.Phase != node.PhaseNormal || st.LastIndex == 0))

@@ -9,8 +9,8 @@ import (
 	"weak"
 )
 
-// reuse.go: recognizes a state machine that this process has used before. A log without a snapshot is replayed from its
-// first entry, which would apply every command to that machine a second time.
+// reuse.go: recognizes a state machine that this process has used before. An earlier release may have left a log without
+// a snapshot. That is replayed from its first entry, which would apply every command to such a machine a second time.
 
 var errUsedMachine = errors.New("this state machine was used before, and would get the log's commands again: " +
 	"pass a new one")

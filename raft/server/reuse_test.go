@@ -55,7 +55,7 @@ func TestLogIsNeverAppliedToAUsedMachine(t *testing.T) {
 	used := &textMachine{}
 	m.cfg.Machine = used
 	env := realEnvironment()
-	env.Tune = func(c *node.Config) { c.SnapshotsAtOnce = false } // as in a directory of an earlier release
+	env.Tune = func(c *node.Config) { c.InitialState, c.SnapshotsAtOnce = "", false } // as in a directory of an earlier release
 	var err error
 	m.Server, err = StartIn(m.cfg, env)
 	must.Succeed(t, err)
@@ -86,9 +86,9 @@ func TestLogIsNeverAppliedToAUsedMachine(t *testing.T) {
 	m.write("blue")
 
 	m.wipe()
-	if err := m.tryStart(); !errors.Is(err, errUsedMachine) {
-		t.Fatalf("with an emptied directory: %v", err)
-	}
+	start(m) // without a log, nothing is applied twice
+	m.want("blue")
+	m.wipe()
 	m.cfg.Restore = backup
 	start(m) // so does a backup
 	m.want("green")

@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"tabraft/raft"
 	"tabraft/raft/internal/environment"
 	"tabraft/raft/internal/tlsnet"
 	"tabraft/raft/internal/workdir"
@@ -22,7 +21,6 @@ import (
 type Server struct {
 	node         *node.Node
 	dir          string
-	addresses    map[raft.ID]string
 	machine      StateMachine
 	network      *tlsnet.Transport
 	certificates certificates
@@ -64,7 +62,7 @@ func StartIn(cfg Config, env environment.Environment) (_ *Server, err error) {
 	}
 	s := &Server{
 		dir: cfg.Dir, machine: cfg.Machine, certificates: certificates{config: cfg.tlsConfig}, log: cfg.Logger,
-		addresses: cfg.addresses(), changes: make(leaderChanges, maxLeaderChanges),
+		changes: make(leaderChanges, maxLeaderChanges),
 	}
 	s.beginTenure(false)
 	defer func() {
@@ -98,8 +96,7 @@ func StartIn(cfg Config, env environment.Environment) (_ *Server, err error) {
 		return nil, err
 	}
 	s.close = append(s.close, log.Close)
-	beginsWithSnapshot := log.HasSnapshot() || cfg.Restore != ""
-	if !beginsWithSnapshot && isUsed(cfg.Machine) {
+	if log.BeginsWithEntries() && isUsed(cfg.Machine) {
 		return nil, errUsedMachine
 	}
 	started := make(chan struct{})
@@ -116,6 +113,11 @@ func StartIn(cfg Config, env environment.Environment) (_ *Server, err error) {
 	}
 	if err := setClusterIdentity(&c, log, &cfg); err != nil {
 		return nil, err
+	}
+	if log.IsNew() && isInMemory(cfg.Machine) {
+		if err := s.setInitialState(&c, log, snapshots, &cfg); err != nil {
+			return nil, err
+		}
 	}
 	s.network, err = listen(env.Network, tlsnet.Config{
 		ID: c.ID, Servers: cfg.addresses(), Listen: cfg.Listen, TLS: secure, Logger: cfg.Logger,
@@ -170,14 +172,12 @@ func (s *Server) Err() error { return s.node.Err() }
 // Close stops the server. If it is the leader, it first hands leadership to another server. Close may be called
 // several times, also concurrently, and each call returns when the server has stopped.
 func (s *Server) Close() error {
-	s.awaitFirstSnapshot()
 	s.node.HandOver()
 	return s.closeAll()
 }
 
 // Stop is like Close, but does not hand leadership over, and logs an error instead of returning it.
 func (s *Server) Stop() {
-	s.awaitFirstSnapshot()
 	s.node.Stop()
 	if err := s.closeAll(); err != nil {
 		s.log.Warn("closing the server has failed", "error", err)

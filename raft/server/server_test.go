@@ -1,10 +1,13 @@
 package server
 
 import (
+	"bytes"
 	"crypto/rand"
+	"encoding/gob"
 	"errors"
 	"fmt"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -92,7 +95,49 @@ func TestApplyThatIsNotDeterministicIsLoggedAndCounted(t *testing.T) {
 		follower.write("anything")
 		return follower.metric("tabraft_differing_results_total") != "0"
 	})
-	follower.awaitLog("different results for one command")
+	follower.awaitLog("different bytes as the result of one command")
+}
+
+// gobMachine answers in gob. Each T has a type number of its own, as one type has in each process.
+type gobMachine[T any] struct{ textMachine }
+
+func (*gobMachine[T]) Apply(_ uint64, command []byte) []byte {
+	type result struct {
+		Text   string
+		Unused *T
+	}
+	var b bytes.Buffer
+	_ = gob.NewEncoder(&b).Encode(result{Text: string(command)})
+	return b.Bytes()
+}
+
+func TestResultsInGobRaiseNoAlarm(t *testing.T) {
+	tier.Long(t)
+	all := newMembers(t, 2)
+	all[0].cfg.Machine, all[1].cfg.Machine = &gobMachine[int]{}, &gobMachine[uint]{}
+	if bytes.Equal(all[0].cfg.Machine.Apply(0, nil), all[1].cfg.Machine.Apply(0, nil)) {
+		t.Fatal("the results are equal")
+	}
+	start(all...)
+	for _, m := range slices.Repeat(all, 5) {
+		m.write("anything")
+	}
+	for _, m := range all {
+		if count := m.metric("tabraft_differing_results_total"); count != "0" {
+			t.Errorf("server %d counts %s differences", m.cfg.ID, count)
+		}
+	}
+}
+
+func TestOtherResultsAreNotTakenForGob(t *testing.T) {
+	for _, result := range []string{
+		"", "7", "1736424000", "ok", "Mia", `{"id":4}`, `[1,2]`, "<a>1</a>", "\x00", "\x01", "\x08\x96\x01",
+		"\x00\x00\x00\x00\x00\x00\x00\x07", "\xff\xff\xff\xff", "3f2504e0-4f89-11d3-9a0c-0305e82c3301",
+	} {
+		if isGob([]byte(result)) {
+			t.Errorf("%q", result)
+		}
+	}
 }
 
 func TestEachLogLineNamesItsServer(t *testing.T) {

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"net/http"
@@ -15,21 +14,21 @@ import (
 
 // status.go: the page that tells an operator who leads, and who is behind.
 
-// ServeStatus is an HTTP handler that lists the members as a table in plain text. It needs no quorum. Only the leader
-// knows how far the others are behind, so a follower names the server to ask.
+// ServeStatus is an HTTP handler that lists the members as a table in plain text, with this server's connection to
+// each. It needs no quorum. Only the leader knows how far the others are behind, so a follower names the server to ask.
 func (s *Server) ServeStatus(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	if err := s.Err(); err != nil {
 		fmt.Fprintf(w, "Server %d has stopped: %v\n", s.node.Status().ID, err)
 		return
 	}
-	writeStatus(w, s.node.Status(), s.addresses)
+	writeStatus(w, s.node.Status(), s.network.Servers(), s.network.Connection)
 }
 
 // unknown stands for a value that this server does not have.
 const unknown = "-"
 
-func writeStatus(w io.Writer, st node.Status, addresses map[raft.ID]string) {
+func writeStatus(w io.Writer, st node.Status, listed []raft.ID, connection func(raft.ID) string) {
 	switch st.Leader {
 	case st.ID:
 		fmt.Fprintf(w, "Server %d leads in term %d.\n\n", st.ID, st.Term)
@@ -39,13 +38,17 @@ func writeStatus(w io.Writer, st node.Status, addresses map[raft.ID]string) {
 		fmt.Fprintf(w, "Server %d follows server %d in term %d. Ask that one who is behind.\n\n", st.ID, st.Leader, st.Term)
 	}
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "ID\tADDRESS\tROLE\tENTRIES BEHIND\tSILENT FOR")
-	for _, id := range st.Configuration.Members() {
+	fmt.Fprintln(table, "ID\tCONNECTION\tROLE\tENTRIES BEHIND\tSILENT FOR")
+	members := st.Configuration.Members()
+	if len(members) == 0 { // the server waits to bootstrap or to join
+		members = listed
+	}
+	for _, id := range members {
 		behind, silent := unknown, unknown
 		if i := slices.IndexFunc(st.Progress, func(p raft.ProgressStatus) bool { return p.ID == id }); i >= 0 {
 			behind, silent = fmt.Sprint(lagOf(st, st.Progress[i])), silenceOf(st, st.Progress[i]).String()
 		}
-		fmt.Fprintf(table, "%d\t%s\t%s\t%s\t%s\n", id, cmp.Or(addresses[id], unknown), roleOf(st, id), behind, silent)
+		fmt.Fprintf(table, "%d\t%s\t%s\t%s\t%s\n", id, connection(id), roleOf(st, id), behind, silent)
 	}
 	_ = table.Flush() // an error means that the client has gone
 }
@@ -58,8 +61,10 @@ func roleOf(st node.Status, id raft.ID) string {
 		return "recovering"
 	case st.Configuration.IsVoter(id):
 		return "voter"
+	case st.Configuration.IsMember(id):
+		return "learner"
 	}
-	return "learner"
+	return unknown
 }
 
 // lagOf returns how many committed entries a follower has not acknowledged to this leader.

@@ -19,9 +19,11 @@ func TestManualShowsTheStatus(t *testing.T) {
 			{ID: 3, Match: 90, LastHeard: time.Hour - 64200*time.Millisecond},
 		},
 	}}
-	cfg := Config{Servers: []string{"one.example.org:7001", "two.example.org:7001", "three.example.org:7001"}}
+	connections := map[raft.ID]string{
+		1: "this server", 2: "from 192.0.2.2:50312", 3: "none, dialing three.example.org:7001",
+	}
 	var page strings.Builder
-	writeStatus(&page, st, cfg.addresses())
+	writeStatus(&page, st, nil, func(id raft.ID) string { return connections[id] })
 	if page.String() != doctest.Find(t, "ENTRIES BEHIND") {
 		t.Errorf("the manual does not show\n%s", &page)
 	}

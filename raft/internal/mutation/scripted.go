@@ -117,10 +117,32 @@ var scriptedMutants = []script{
 		{"a majority bootstraps unasked", bootstrap, "!b.Majority || ", ""},
 		{"a minority bootstraps", bootstrap, "2*len(missing) >=", "len(missing) >="},
 		{"a majority does not wait", bootstrap, "return now >= b.due", "return true"},
-		{"first saves may differ", bootstrap, "case r.Digest != b.Digest,", "case false,"},
-		{"initial states may differ", bootstrap, "r.State != b.State", "false"},
+		{"first saves may differ", bootstrap, "case r.Digest != b.Digest:", "case false:"},
 		{"every server creates a cluster", bootstrap, "creator = id", ""},
 		{"a cluster is unused after an election", bootstrap, " && r.Log.Term == b.First.Term", ""},
+	}},
+	{"internal/recovery.TestBootstrapBeginsInTheCreatorsState", []patch{
+		{"initial states may differ", bootstrap, "initial != b.Initial && ", "false && "},
+		{"an initial state is fetched after an election", bootstrap, " && !b.lacksInitial(r.Cluster, heard) {", " {"},
+		{"an initial state is fetched from anybody", bootstrap, " && r.Initial == d.Initial && b.unused(r)", ""},
+	}},
+	{"server.TestClusterBeginsInTheStateOfItsFirstServer", []patch{
+		{"an initial state is not fetched", "node/bootstrap.go", "case d.Source != raft.None &&", "case false &&"},
+		{"a replaced state is not saved", "node/initial.go", "err = n.cfg.KeepInitialState()", ""},
+	}},
+	{"server.TestLateServerSavesItsOwnState", []patch{
+		{"a joiner's state is not saved", "node/bootstrap.go", "r.history.Initial = recovery.InitialOf(cluster, r.heard)", ""},
+	}},
+	{"server.TestUnusedMachineRestoresNoSnapshotThatEqualsItsOwn", []patch{
+		{"an equal snapshot is restored", applier, "if !a.isUsed && ", "if false && "},
+	}},
+	{"node/internal/machine.TestOnlyTheSameBytesAreTheSameState", []patch{
+		{"a prefix is the same state", "node/internal/machine/capture.go", "return err == io.EOF", "return err != errDiffers"},
+		{"any bytes are the same state", "node/internal/machine/capture.go", " || !bytes.HasPrefix(b[n:], part)", " || !bytes.HasPrefix(b, nil)"},
+	}},
+	{"server.TestFailedSnapshotLosesNothing", []patch{
+		{"the error of a snapshot is dropped", "node/internal/machine/capture.go", "if err != nil {\n\t\treturn func", "if err != nil && false {\n\t\treturn func"},
+		{"a failed snapshot is not tried again", "node/worker_snapshot.go", " || errors.Is(s.err, ErrNotEncoded)", ""},
 	}},
 	{"internal/recovery.TestLaterAdmissionOrElseTheListedAddressKeepsAnID", []patch{
 		{"an earlier admission displaces a later one", identity, "!before(incumbent.Admitted, report.Admitted)", "false"},

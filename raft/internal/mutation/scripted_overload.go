@@ -7,6 +7,7 @@ const (
 	logged    = "node/internal/proposal/logged.go"
 	pipeline  = "node/internal/capacity/pipeline.go"
 	submit    = "node/internal/proposal/submit.go"
+	ticket    = "node/internal/proposal/ticket.go"
 	shed      = "node/shed.go"
 )
 
@@ -34,7 +35,16 @@ var overloadMutants = []script{
 		{"pending bytes without limit", pipeline, "case p.pending+a.Bytes > MaxPendingBytes:", "case false:"},
 	}},
 	{"node.TestUnsentCommandIsDroppedWhenItsCallerLeaves", []patch{
-		{"an abandoned command is sent", submit, "case p.sent == 0 && isClosed(p.Gone):", "case false:"},
+		{"an abandoned command is sent", ticket, "t.state.Or(left)", "t.state.Load()"},
+	}},
+	{"node.TestErrorSaysWhetherACommandCanStillBeApplied", []patch{
+		{"a command is sent without its ticket", submit, "case !p.Ticket.claim():", "case false:"},
+	}},
+	{"node/internal/proposal.TestCommandIsUnsentUntilALeaderMayHaveIt", []patch{
+		{"a failed transmission counts", submit, "t.commandOf(q).releaseIfUnsent()", ""},
+	}},
+	{"node/internal/proposal.TestOutcomesAreCorrectUnderRandomFaults", []patch{
+		{"a refusal hides an earlier copy", ticket, " && p.sent == 0", ""},
 	}},
 	{"node.TestSlowLeaderGetsEachCommandOnce", []patch{
 		{"a committed command is sent again", logged, "p.executed = index", ""},

@@ -19,6 +19,10 @@ import (
 //
 // By default a majority of empty servers is not enough, because a server that has lost its disk and one that has never
 // started would begin a second history.
+//
+// The cluster begins in the state of its creator's state machine. A server whose machine has another state fetches the
+// creator's snapshot, and makes that its first save. So every server that can vote has the same initial state, and no
+// election decides about it. Once there has been an election, the snapshot may be gone, so such a server recovers.
 
 // majorityDelay is how long a majority waits for the other initial voters. Servers that start together thus all hear
 // each other, and agree on which of them creates the cluster.
@@ -31,8 +35,8 @@ type Bootstrap struct {
 	First raft.Report
 	// Proposal is this server's proposal for the cluster's id, and Digest identifies the first save.
 	Proposal, Digest uint64
-	// State identifies the state in which the state machine begins. It is 0 if that is unknown.
-	State uint64
+	// Initial identifies the snapshot of this server's own state machine, if it has stored one.
+	Initial string
 	// Majority is set if a majority of the initial voters may create the cluster, and Restores if it has a backup.
 	Majority, Restores bool
 
@@ -47,8 +51,11 @@ type Decision struct {
 	// Proposals becomes History.Proposals of the new cluster.
 	Proposals []uint64
 	// Waiting lists the servers that this server waits for, and Mismatched those of them that have a different first
-	// save or initial state.
+	// save.
 	Waiting, Mismatched []raft.ID
+	// Initial becomes Origin.Initial. If Source is set, this server must first fetch that snapshot from it.
+	Initial string
+	Source  raft.ID
 }
 
 // unused reports whether the sender of a report has stored the first save and nothing else.
@@ -57,15 +64,27 @@ func (b *Bootstrap) unused(r *Report) bool {
 		r.Log.LastIndex == b.First.Last.Index && slices.Equal(r.Log.Voters, b.First.Configuration.Voters)
 }
 
-// hasOtherState reports whether the state machine of a report's sender is known to begin in another state.
-func (b *Bootstrap) hasOtherState(r *Report) bool {
-	return b.State != 0 && r.State != 0 && r.State != b.State
+// InitialOf returns the Origin.Initial of a cluster, as far as the reports show it.
+func InitialOf(cluster uint64, heard map[raft.ID]*Report) (initial string) {
+	for _, r := range heard {
+		if r.Cluster == cluster {
+			initial = max(initial, r.Initial)
+		}
+	}
+	return initial
 }
 
-// InUse reports whether the cluster of a report may have counted a vote of this server.
+// lacksInitial reports whether a cluster has begun with a snapshot that this server does not have.
+func (b *Bootstrap) lacksInitial(cluster uint64, heard map[raft.ID]*Report) bool {
+	initial := InitialOf(cluster, heard)
+	return initial != "" && initial != b.Initial && !b.Restores
+}
+
+// InUse reports whether the cluster of a report may have counted a vote of this server, or may have dropped the
+// initial state that this server lacks.
 func (b *Bootstrap) InUse(r *Report, heard map[raft.ID]*Report) bool {
 	for _, other := range heard {
-		if slices.Contains(other.Proposals, b.Proposal) {
+		if slices.Contains(other.Proposals, b.Proposal) && !b.lacksInitial(r.Cluster, heard) {
 			return false
 		}
 	}
@@ -74,15 +93,31 @@ func (b *Bootstrap) InUse(r *Report, heard map[raft.ID]*Report) bool {
 
 // Decide returns what to do next, based on the latest reports of the connected servers, none of which is InUse.
 func (b *Bootstrap) Decide(now time.Duration, heard map[raft.ID]*Report) Decision {
+	d := b.chooseCluster(now, heard)
+	if d.Cluster == 0 || !b.lacksInitial(d.Cluster, heard) {
+		d.Initial = b.Initial
+		return d
+	}
+	d.Initial = InitialOf(d.Cluster, heard)
+	for _, id := range slices.Sorted(maps.Keys(heard)) {
+		if r := heard[id]; r.Cluster == d.Cluster && r.Initial == d.Initial && b.unused(r) {
+			d.Source = id
+			return d
+		}
+	}
+	return Decision{}
+}
+
+func (b *Bootstrap) chooseCluster(now time.Duration, heard map[raft.ID]*Report) Decision {
 	var created uint64
 	for _, id := range slices.Sorted(maps.Keys(heard)) {
 		switch r := heard[id]; {
 		case slices.Contains(r.Proposals, b.Proposal):
 			return Decision{Cluster: r.Cluster, Proposals: r.Proposals}
-		case b.unused(r):
-			created = max(created, r.Cluster)
 		case len(r.Ancestry) > 0 && !b.Restores: // not even a majority may replace a restore by an empty cluster
 			return Decision{Waiting: []raft.ID{id}, Mismatched: []raft.ID{id}}
+		case b.unused(r):
+			created = max(created, r.Cluster)
 		}
 	}
 	d := Decision{Proposals: []uint64{b.Proposal}}
@@ -92,7 +127,7 @@ func (b *Bootstrap) Decide(now time.Duration, heard map[raft.ID]*Report) Decisio
 		case id == b.Self, r != nil && created != 0 && r.Cluster == created && b.unused(r):
 		case r == nil || r.Proposal == 0:
 			d.Waiting = append(d.Waiting, id)
-		case r.Digest != b.Digest, b.hasOtherState(r):
+		case r.Digest != b.Digest:
 			d.Waiting, d.Mismatched = append(d.Waiting, id), append(d.Mismatched, id)
 		default:
 			d.Proposals = append(d.Proposals, r.Proposal)

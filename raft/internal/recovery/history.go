@@ -28,6 +28,8 @@ const (
 type Origin struct {
 	// Ancestry leads to the backup with which the cluster has begun, if there was one.
 	Ancestry []lineage.Branch `json:"ancestry,omitempty"`
+	// Initial identifies the snapshot with which the cluster has begun, if that was a state machine's own state.
+	Initial string `json:"initial,omitempty"`
 	// Branches has the first entry after each forced recovery in this cluster, ordered by term.
 	Branches []commit `json:"branches,omitempty"`
 }

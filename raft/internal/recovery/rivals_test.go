@@ -199,7 +199,7 @@ func TestReportWithFullListsFitsARecord(t *testing.T) {
 	r := Report{
 		Cluster: id, Mine: durable, Yours: &durable, Log: &Log{term, term, index, ids, ids, true, false, true},
 		Proposals: slices.Repeat([]uint64{id}, 7), Commits: commits, Removed: ids, Protocol: 2, Applied: index,
-		Origin:    Origin{ancestry, commits},
+		Origin:    Origin{Ancestry: ancestry, Branches: commits}, // Initial is shorter, and excludes Ancestry
 		Overruled: slices.Repeat([]uint64{id}, maxOverruled), Admitted: at, Serving: math.MaxInt64,
 		Rivals: slices.Repeat([]uint32{math.MaxUint32}, maxRivals), Incarnation: math.MaxUint32,
 		Twins:  slices.Repeat([]Twin{{99, math.MaxUint32}}, maxTwins),

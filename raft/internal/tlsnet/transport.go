@@ -153,6 +153,21 @@ func (t *Transport) SendStorageReports() {
 // Servers returns the ids in Config.Servers, which a recovering node may need: see node.Transport.
 func (t *Transport) Servers() []raft.ID { return slices.Sorted(maps.Keys(t.cfg.Servers)) }
 
+// Connection describes the connection with a server for people, or says that there is none.
+func (t *Transport) Connection(id raft.ID) string {
+	switch l, listed := t.link(id), t.cfg.Servers[id]; {
+	case id == t.cfg.ID:
+		return "this server"
+	case l != nil && l.dialer == t.cfg.ID:
+		return "to " + listed
+	case l != nil:
+		return "from " + l.raw.RemoteAddr().String()
+	case listed != "":
+		return "none, dialing " + listed
+	}
+	return "none, no address"
+}
+
 // RoundTrip implements node.Distant.
 func (t *Transport) RoundTrip(to raft.ID) time.Duration {
 	if l := t.link(to); l != nil {

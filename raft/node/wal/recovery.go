@@ -18,11 +18,11 @@ func (l *Log) IsNew() bool {
 	return l.stored.HardState.Term == 0
 }
 
-// HasSnapshot reports whether the log begins with a snapshot. It must be called before Load.
-func (l *Log) HasSnapshot() bool {
+// BeginsWithEntries reports whether the log has entries, and no snapshot. It must be called before Load.
+func (l *Log) BeginsWithEntries() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.stored.Snapshot != nil
+	return l.stored.Snapshot == nil && (len(l.stored.Entries) > 0 || l.stored.Evicted != nil)
 }
 
 // LoadRecovery implements node.RecoveryStorage.

@@ -132,7 +132,8 @@ func (c *counterMachine) Restore(data []byte) error { return c.RestoreStream(byt
 
 func (c *counterMachine) SnapshotStream() func(io.Writer) error {
 	data, _ := c.Snapshot()
-	if applied := c.applied.Load(); applied < (longLogBytes-2*tailBytes)/tailEntrySize {
+	// An unused machine is only compared with the snapshot that it is about to restore.
+	if applied := c.applied.Load(); applied > 0 && applied < (longLogBytes-2*tailBytes)/tailEntrySize {
 		c.t.Errorf("a snapshot is taken after %d commands, where the core has no entry to compact at", applied)
 	}
 	return func(w io.Writer) error { _, err := w.Write(data); return err }

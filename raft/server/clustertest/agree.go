@@ -2,7 +2,6 @@ package clustertest
 
 import (
 	"bytes"
-	"reflect"
 	"slices"
 	"sync"
 
@@ -21,7 +20,8 @@ type state struct {
 	id       int
 	index    uint64
 	snapshot []byte
-	err      error
+	err      error // of the read
+	failure  error // of the snapshot
 }
 
 // Agree waits until all running servers have applied the same commands, and fails the test unless they have the same
@@ -37,6 +37,9 @@ func (c *Cluster[M]) Agree() {
 		c.t.Fatalf("%s on two servers. %s", difference, advice)
 	}
 	for _, s := range states {
+		if s.failure != nil {
+			c.t.Fatalf("server %d cannot take a snapshot: %v", s.id, s.failure)
+		}
 		if first := states[0]; !c.same(first.snapshot, s.snapshot) {
 			c.t.Fatalf("after the same commands, the states differ. %s\nserver %d: %.400q\nserver %d: %.400q",
 				advice, first.id, first.snapshot, s.id, s.snapshot)
@@ -59,7 +62,7 @@ func (c *Cluster[M]) readStates() (states []*state) {
 			s.err = err
 			if err == nil {
 				s.index = at.Index
-				s.snapshot, s.err = snapshotOf(m.machine)
+				s.snapshot, s.failure = snapshotOf(m.machine)
 			}
 		})
 	}
@@ -69,12 +72,8 @@ func (c *Cluster[M]) readStates() (states []*state) {
 
 // snapshotOf and restore call the methods that a server would call.
 func snapshotOf(m server.StateMachine) ([]byte, error) {
-	streamer, ok := m.(server.Streamer)
-	if !ok {
-		return m.Snapshot()
-	}
 	var b bytes.Buffer
-	err := streamer.SnapshotStream()(&b)
+	err := node.Capture(m)(&b)
 	return b.Bytes(), err
 }
 
@@ -85,15 +84,24 @@ func restore(m server.StateMachine, snapshot []byte) error {
 	return m.Restore(bytes.Clone(snapshot))
 }
 
-// restored returns a new machine with the state of a snapshot.
+// restored returns a new machine with the state of a snapshot. The caller must close it.
 func (c *Cluster[M]) restored(snapshot []byte) M {
 	c.t.Helper()
 	m := c.newMachine()
 	if err := restore(m, snapshot); err != nil {
-		c.t.Fatalf("Restore cannot read the snapshot %.400q: %v", snapshot, err)
+		closeMachines(m)
+		c.t.Fatalf(unreadable, snapshot, err)
 	}
 	return m
 }
+
+func (c *Cluster[M]) mustRestore(m M, snapshot []byte) {
+	if err := restore(m, snapshot); err != nil {
+		c.t.Fatalf(unreadable, snapshot, err)
+	}
+}
+
+const unreadable = "Restore cannot read the snapshot %.400q: %v"
 
 // same reports whether two snapshots have the same state. An encoding such as gob writes the items of a map in any
 // order, so snapshots that differ are compared through machines that restore them. A wrong Restore could make any two
@@ -103,11 +111,16 @@ func (c *Cluster[M]) same(a, b []byte) bool {
 	if bytes.Equal(a, b) {
 		return true
 	}
-	first, second := c.restored(a), c.restored(b)
+	first := c.restored(a)
+	defer closeMachines(first)
+	second := c.restored(b)
+	defer closeMachines(second)
 	if m, ok := any(first).(interface{ Equal(M) bool }); ok {
 		return m.Equal(second)
 	}
-	return countBytes(a) == countBytes(b) && reflect.DeepEqual(first, second)
+	twin := c.restored(a)
+	defer closeMachines(twin)
+	return countBytes(a) == countBytes(b) && firstDifference(first, twin, second) == ""
 }
 
 func countBytes(data []byte) (counts [256]int) {

@@ -36,6 +36,7 @@ type Cluster[M server.StateMachine] struct {
 	addresses  []string
 	members    []*member[M]
 	history    *history
+	onStart    []func(id int)
 }
 
 // member is a server's directory, with its latest incarnation.
@@ -44,18 +45,41 @@ type member[M server.StateMachine] struct {
 	server  *server.Server
 	node    *node.Node
 	machine M
+	isOpen  bool // machine has not been closed
+	joins   bool // the directory was wiped
 }
 
 func (m *member[M]) isUp() bool { return m.server != nil && m.server.Err() == nil }
 
-// Run starts the given number of servers, and calls test. Afterwards it heals the network, restarts each server from a
-// snapshot, and checks the state machine. newMachine is called for each start and for the checks, and must return an
-// empty machine that shares no state with another. For a server.DiskMachine, it must open a new database.
+// Run starts the given number of servers, waits for their cluster, and calls test. Afterwards it heals the network,
+// restarts each server from a snapshot, and checks the state machine.
+//
+// newMachine is called for each start and for the checks, and must return an empty machine that shares no state with
+// another. For a server.DiskMachine, it must open a new database. If a machine has a method Close, Run calls it once
+// the machine is no longer needed.
 func Run[M server.StateMachine](t *testing.T, servers int, newMachine func() M, test func(*testing.T, *Cluster[M])) {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
+	leftovers := inVirtualTime(t, func(t *testing.T) {
 		run(t, servers, newMachine, func(c *Cluster[M]) { test(t, c) })
 	})
+	if leftovers != "" {
+		t.Fatal(leftovers)
+	}
+}
+
+// inVirtualTime runs a test, and describes the goroutines that it leaves behind, if there are any.
+func inVirtualTime(t *testing.T, test func(*testing.T)) (leftovers string) {
+	var bubble string
+	defer func() {
+		if panicked := recover(); panicked != nil {
+			leftovers = explainLeftovers(panicked, bubble)
+		}
+	}()
+	synctest.Test(t, func(t *testing.T) {
+		bubble = currentBubble()
+		test(t)
+	})
+	return ""
 }
 
 func run[M server.StateMachine](t testing.TB, servers int, newMachine func() M, test func(*Cluster[M])) {
@@ -76,6 +100,7 @@ func run[M server.StateMachine](t testing.TB, servers int, newMachine func() M, 
 	for id := 1; id <= servers; id++ {
 		c.Start(id)
 	}
+	c.Agree()
 	test(c)
 	c.restartAll()
 }
@@ -119,10 +144,31 @@ func (c *Cluster[M]) Server(id int) *server.Server { return c.member(id).server 
 // Machine returns a server's state machine. Read it only inside that server's View.
 func (c *Cluster[M]) Machine(id int) M { return c.member(id).machine }
 
-// Stop stops a server without a handover. Its directory stays.
+// Stop stops a server without a handover, and closes its machine. Its directory stays.
 func (c *Cluster[M]) Stop(id int) {
-	if s := c.Server(id); s != nil {
-		s.Stop()
+	if m := c.member(id); m.isOpen {
+		m.server.Stop()
+		closeMachines(m.machine)
+		m.isOpen = false
+	}
+}
+
+// Wipe stops a server and empties its directory, as if its disk were lost. After the next Start, it gets the state from
+// the other servers, which need a quorum without it until then.
+func (c *Cluster[M]) Wipe(id int) {
+	c.Stop(id)
+	m := c.member(id)
+	m.dir, m.joins = c.t.TempDir(), true
+}
+
+// OnStart calls f for each running server, and again after each later start of a server. Use it for what your program
+// does after server.Start, such as calling Lead.
+func (c *Cluster[M]) OnStart(f func(id int)) {
+	c.onStart = append(c.onStart, f)
+	for i, m := range c.members {
+		if m.isUp() {
+			f(i + 1)
+		}
 	}
 }
 
@@ -133,7 +179,7 @@ func (c *Cluster[M]) Start(id int) {
 	m, machine := c.member(id), c.newMachine()
 	snapshotIsDue := make(chan struct{}, 1)
 	s, err := server.StartIn(server.Config{
-		ID: uint64(id), Servers: c.addresses, Dir: m.dir, Machine: c.history.record(machine), TLS: c.tls,
+		ID: uint64(id), Servers: c.addresses, Dir: m.dir, Join: m.joins, Machine: c.history.record(machine), TLS: c.tls,
 		Logger: slog.New(slog.NewTextHandler(c.t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn})),
 	}, environment.Environment{
 		Disk:    func(d *wal.Dir, s *wal.Snapshots) (wal.Store, node.SnapshotStore) { return d, s },
@@ -143,10 +189,14 @@ func (c *Cluster[M]) Start(id int) {
 		Started: func(n *node.Node) { m.node = n },
 	})
 	if err != nil {
-		c.t.Fatal(err)
+		closeMachines(machine)
+		c.t.Fatalf("%v", err)
 	}
-	m.server, m.machine = s, machine
+	m.server, m.machine, m.isOpen = s, machine, true
 	go takeSnapshots(s, snapshotIsDue)
+	for _, f := range c.onStart {
+		f(id)
+	}
 }
 
 // tune makes a server ask for snapshots, and keep so few entries that a follower which falls behind gets a snapshot.

@@ -18,7 +18,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"tabraft/raft"
 	"tabraft/raft/server"
 	"tabraft/raft/testkit/must"
 )
@@ -59,6 +58,9 @@ func (q *queue) Apply(_ uint64, command []byte) []byte {
 
 func (q *queue) Snapshot() ([]byte, error) {
 	saved := queue{Jobs: q.Jobs, Next: q.Next}
+	if q.bug == "a Snapshot that fails" && q.Next > 2 || q.bug == "a Snapshot that never works" {
+		return nil, errors.New("no such encoding")
+	}
 	if q.bug == "a Snapshot that forgets a field" {
 		saved.Next = 0
 	}
@@ -96,8 +98,8 @@ func (streamingQueue) Snapshot() ([]byte, error) { panic("not streamed") }
 func (streamingQueue) Restore([]byte) error      { panic("not streamed") }
 
 func (q streamingQueue) SnapshotStream() func(io.Writer) error {
-	data, _ := q.queue.Snapshot()
-	return func(w io.Writer) error { _, err := w.Write(data); return err }
+	data, failure := q.queue.Snapshot()
+	return func(w io.Writer) error { _, err := w.Write(data); return cmp.Or(failure, err) }
 }
 
 func (q streamingQueue) RestoreStream(r io.Reader) error {
@@ -118,16 +120,16 @@ func (q databaseQueue) ApplyBatch(commands []server.Command, _ []byte) (results 
 	return results, nil
 }
 
-// failures is a testing.TB that records its first failure instead of failing.
+// failures is a testing.TB that records its failures instead of failing.
 type failures struct {
 	testing.TB
-	first string
+	text string
 }
 
-func (f *failures) Failed() bool { return f.first != "" }
+func (f *failures) Failed() bool { return f.text != "" }
 
 func (f *failures) Fatalf(format string, args ...any) {
-	f.first = cmp.Or(f.first, fmt.Sprintf(format, args...))
+	f.text += fmt.Sprintf(format, args...) + "\n"
 	runtime.Goexit()
 }
 
@@ -155,7 +157,7 @@ func failureOf[M server.StateMachine](t *testing.T, newMachine func() M) string 
 			})
 		})
 	})
-	return f.first
+	return f.text
 }
 
 func TestFaultsOfAMachineFailItsTest(t *testing.T) {
@@ -164,7 +166,9 @@ func TestFaultsOfAMachineFailItsTest(t *testing.T) {
 		"map order":                       "order of a map",
 		"a clock":                         "on a clock",
 		"randomness":                      "on randomness",
-		"a Snapshot that forgets a field": "must carry the whole state",
+		"a Snapshot that forgets a field": ".Next: 1 becomes 0",
+		"a Snapshot that fails":           "no such encoding",
+		"a Snapshot that never works":     "no such encoding",
 		"a Restore that does nothing":     "Restore",
 		"a Restore that fails":            "a bug",
 		"a Restore that forgets a field":  "Restore",
@@ -261,7 +265,7 @@ func TestStoppedAndRemovedServersDoNotFailATest(t *testing.T) {
 		c.Propose([]byte("add a"))
 		c.Agree()
 		c.Stop(2)
-		must.Succeed(t, c.Server(1).Remove(context.Background(), raft.ID(5)))
+		must.Succeed(t, c.Server(1).Remove(context.Background(), 5))
 		c.Stop(5)
 		if job := c.Propose([]byte("take")); string(job) != "a" {
 			t.Errorf("the job is %q", job)

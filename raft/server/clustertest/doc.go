@@ -9,12 +9,14 @@
 //	})
 //
 // Run fails the test if the servers' states or results differ, if Apply depends on the order of a map, on a clock or on
-// randomness, or if a snapshot does not bring the state back. It can find only what the test's commands show, so use
-// each kind of command, on a state with several items. It sees a state only through snapshots and results, so check any
-// other field yourself after a restart.
+// randomness, or if a snapshot does not bring back a field that Apply has set. It can find only what the test's commands
+// show, so use each kind of command, on a state with several items.
 //
-// Two machines have the same state if their snapshots are equal, apart from the order of a map's items. If equal states
-// can have other snapshots, give your machine M the method Equal(M) bool.
+// Run compares machines by their snapshots and their fields, also those in lower case. It skips functions, channels,
+// locks and resources such as a *sql.DB. If equal states can differ otherwise, as in a private cache, give your machine
+// M the method Equal(M) bool.
 //
-// Read cluster.go first, then agree.go and replay.go, which have the checks.
+// Real sockets stop virtual time, so call your HTTP handlers with httptest.NewRecorder, and not through a server.
 package clustertest
+
+// To read the source, begin with cluster.go. agree.go, fields.go and replay.go have the checks.

@@ -103,7 +103,7 @@ func (r *recorder) Apply(index uint64, command []byte) []byte {
 		}
 		data, err := snapshotOf(r.StateMachine)
 		hasSnapshots = err == nil // the server's own snapshots report the error
-		return bytes.Clone(data)
+		return data
 	}
 	s.before = snapshot()
 	s.result = bytes.Clone(r.StateMachine.Apply(index, command))

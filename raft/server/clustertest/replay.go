@@ -19,6 +19,7 @@ const (
 // replay runs when the servers have stopped.
 func (c *Cluster[M]) replay() {
 	time.Sleep(replayDelay)
+	c.checkFields() // also after a failure, whose cause it may name
 	for _, s := range c.history.steps {
 		if c.t.Failed() {
 			return
@@ -33,13 +34,12 @@ func (c *Cluster[M]) replay() {
 // checkRestore checks that Restore brings a state back, and replaces whatever the machine had.
 func (c *Cluster[M]) checkRestore(s step) {
 	m := c.restored(s.before)
+	defer closeMachines(m)
 	if got := c.snapshot(m); !c.same(got, s.before) {
 		c.t.Fatalf("Restore does not bring the state back.\nit got:    %.400q\nand gives: %.400q", s.before, got)
 	}
 	for _, want := range [][]byte{s.after, s.before} {
-		if err := restore(m, want); err != nil {
-			c.t.Fatalf("Restore cannot read the snapshot %.400q: %v", want, err)
-		}
+		c.mustRestore(m, want)
 		if got := c.snapshot(m); !c.same(got, want) {
 			c.t.Fatalf("Restore does not replace the whole state.\nit got:    %.400q\nand gives: %.400q", want, got)
 		}
@@ -49,6 +49,7 @@ func (c *Cluster[M]) checkRestore(s step) {
 // checkApply checks that a command has the same result and effect again.
 func (c *Cluster[M]) checkApply(s step) {
 	m := c.restored(s.before)
+	defer closeMachines(m)
 	if result := m.Apply(s.index, bytes.Clone(s.command)); !bytes.Equal(result, s.result) {
 		c.t.Fatalf("the command %.80q had the result %.80q, and has %.80q when it is repeated on a restored state. %s",
 			s.command, s.result, result, advice)

@@ -18,6 +18,7 @@ type applier struct {
 	disk     *Database    // nil unless machine is a DiskMachine
 	sessions sessionTable // nil until the log has an EntrySession
 	at       Position     // the last applied entry
+	isUsed   bool         // a command, an upgrade or a snapshot has reached the machine
 }
 
 // Outcome is the result of applying an entry, or of restoring a snapshot.
@@ -112,6 +113,7 @@ func (a *applier) advance(o *Outcome) (command []byte, err error) {
 		}
 	}
 	a.at = Position{e.Index, e.Term}
+	a.isUsed = a.isUsed || o.HasResult || e.Kind == raft.EntryUpgrade
 	return command, err
 }
 
@@ -156,7 +158,29 @@ func (a *applier) load(p *Snapshot, quit <-chan struct{}) error {
 	if a.disk != nil {
 		return a.disk.replace(a, func() error { return a.loadState(p, quit) })
 	}
+	if !a.isUsed && a.takeIfEqual(p, quit) {
+		return nil
+	}
+	a.isUsed = true
 	return a.loadState(p, quit)
+}
+
+// takeIfEqual takes the position and the sessions of a snapshot whose state the machine has already, and reports whether
+// it did. That spares Restore the empty state, which many encodings do not bring back as it was: a map becomes nil, or
+// no lines become one empty line.
+func (a *applier) takeIfEqual(p *Snapshot, quit <-chan struct{}) bool {
+	var stored io.Reader = bytes.NewReader(p.Data)
+	sessions, err := sessionTable{}, error(nil)
+	if p.External {
+		r := newBlockReader(p.file, p.ref, quit)
+		sessions, err = r.sessions()
+		stored = r
+	}
+	if err != nil || !hasState(a.machine, stored) {
+		return false
+	}
+	a.at, a.sessions = Position{p.Index, p.Term}, sessions
+	return true
 }
 
 func (a *applier) loadState(p *Snapshot, quit <-chan struct{}) (err error) {

@@ -6,6 +6,7 @@
 //	runner_snapshot.go  taking and restoring snapshots
 //	runner_loading.go   after a start: entries that were left in storage, and a database that awaits a leader
 //	applier.go          the calls of the state machine, for one batch or snapshot
+//	capture.go          reading the state of a machine
 //	sessions.go         dropping the commands that the log has twice
 //	database.go         whether a database can be resumed, or must be rebuilt
 //	snapshot_file.go    the file of a snapshot

@@ -1,8 +1,14 @@
 package machine
 
-import "io"
+import (
+	"errors"
+	"fmt"
+)
 
 // runner_snapshot.go: takes and restores the snapshots of a Runner.
+
+// ErrNotEncoded marks the error of a snapshot that the state machine has returned, and not the disk.
+var ErrNotEncoded = errors.New("the state machine has failed")
 
 // TakeSnapshot captures the state between two entries, and writes its file on another goroutine. check may refuse the
 // size of a state that is not streamed. done is called on either goroutine, unless the Runner stops before the capture.
@@ -11,19 +17,17 @@ func (r *Runner) TakeSnapshot(check func(size int) error, done func(Position, Re
 		if err != nil {
 			return
 		}
-		var state func(io.Writer) error
-		if streamer, ok := r.machine.(Streamer); ok {
-			state = streamer.SnapshotStream()
-		} else {
-			data, err := r.machine.Snapshot()
-			if err == nil {
-				err = check(len(data))
+		write, size := Capture(r.machine)
+		if err := check(size); err != nil {
+			done(at, Reference{Size: uint64(size)}, err)
+			return
+		}
+		state := func(w *blockWriter) error {
+			err := write(w)
+			if err != nil && w.err == nil {
+				return fmt.Errorf("%w: %w", ErrNotEncoded, err)
 			}
-			if err != nil {
-				done(at, Reference{Size: uint64(len(data))}, err)
-				return
-			}
-			state = func(to io.Writer) error { _, err := to.Write(data); return err }
+			return err
 		}
 		table := r.sessions.encode()
 		r.running.Go(func() {

@@ -118,12 +118,12 @@ func ReadBlock(f io.ReaderAt, index, number uint64, buffer []byte) ([]byte, erro
 
 // StoreState makes a snapshot without sessions durable.
 func StoreState(store SnapshotStore, index uint64, state func(io.Writer) error) (Reference, error) {
-	return writeSnapshot(store, index, nil, state, nil)
+	return writeSnapshot(store, index, nil, func(w *blockWriter) error { return state(w) }, nil)
 }
 
 // writeSnapshot makes a snapshot durable, unless quit is closed. It calls state once, even if the store fails.
 func writeSnapshot(
-	store SnapshotStore, index uint64, table []byte, state func(io.Writer) error, quit <-chan struct{},
+	store SnapshotStore, index uint64, table []byte, state func(*blockWriter) error, quit <-chan struct{},
 ) (Reference, error) {
 	w := &blockWriter{ref: Reference{Index: index}, block: make([]byte, 0, BlockSize+ChecksumSize), quit: quit}
 	err := store.Create(func(file io.Writer) (string, error) {

@@ -36,6 +36,7 @@ func (t *Tracker[C]) withPredecessor(request uint64) uint64 {
 // below next, and will refuse all others that are in flight, so they are sent again.
 func (t *Tracker[C]) outOfOrder(refused *pending[C], next uint64) {
 	refused.sent--
+	refused.releaseIfUnsent()
 	if refused.leader == raft.None || refused.sent > 0 {
 		return // an earlier refusal has had this effect, or another copy may have been accepted
 	}

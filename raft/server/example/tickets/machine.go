@@ -47,6 +47,9 @@ func openTickets(path string) (tickets, error) {
 	})
 }
 
+// Close closes the database. Call it after the server has stopped.
+func (t tickets) Close() error { return t.db.Close() }
+
 func (t tickets) ApplyBatch(commands []server.Command, checkpoint []byte) (results [][]byte, err error) {
 	err = t.db.Update(func(tx *bolt.Tx) error {
 		for _, command := range commands {
