@@ -65,4 +65,4 @@ jobs:
       - uses: actions/checkout@v5
       - uses: ./.github/setup
       - run: go run ./www/dev test
-      - run: go run ./www/dev test-lab PKG=./www/cli/lab RUN=TestPrintedCommandsWorkWhenPasted
+      - run: go run ./www/dev test-lab PKG=./www/internal/lab RUN=TestPrintedCommandsWorkWhenPasted

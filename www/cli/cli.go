@@ -20,12 +20,12 @@ import (
 	"slices"
 
 	"tabraft/raft/lab/tool/grade/sandbox"
-	"tabraft/www/cli/internal/command"
-	"tabraft/www/cli/lab"
-	"tabraft/www/cli/peer"
-	"tabraft/www/cli/serve"
-	"tabraft/www/cli/serve/natsbus"
-	"tabraft/www/cli/sim"
+	"tabraft/www/internal/command"
+	"tabraft/www/internal/lab"
+	"tabraft/www/internal/peer"
+	"tabraft/www/internal/serve"
+	"tabraft/www/internal/serve/natsbus"
+	"tabraft/www/internal/sim"
 )
 
 // commands are the subcommands, in the order of the help.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/www/cli/internal/clitest"
+	"tabraft/www/internal/clitest"
 )
 
 func TestCommandLine(t *testing.T) {

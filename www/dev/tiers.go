@@ -21,7 +21,7 @@ var (
 		"raft/lab/labrpc", "raft/lab/harness/room", "raft/lab/textbook",
 		"signaling", "signaling/client", "signaling/relay",
 		"wasm/internal/browser", "wasm/cmd/labroom", "wasm/internal/mesh", "wasm/tab",
-		"www/cli", "www/cli/lab", "www/cli/peer", "www/cli/serve", "www/cli/sim",
+		"www/cli", "www/internal/lab", "www/internal/peer", "www/internal/serve", "www/internal/sim",
 	}
 	// jsPackages are tested again under GOOS=js in Node. They ship in pages, but their tests need no browser.
 	jsPackages = []string{

@@ -24,7 +24,7 @@ const (
 	Links
 	// Class is a class in the browsers of a teacher and a student, and saved as a file.
 	Class
-	// LabFolder is what `tabraft lab new` wrote, in www/cli/lab/testdata/new-COMMIT.txtar.
+	// LabFolder is what `tabraft lab new` wrote, in www/internal/lab/testdata/new-COMMIT.txtar.
 	LabFolder
 	// Server is the directories and the backup of a Go cluster, in raft/server/testdata/COMMIT.
 	Server

@@ -23,7 +23,7 @@ var files = map[Kind][]string{
 		browserSamples + "origin-teacher.json.gz", browserSamples + "origin-student.json.gz",
 	},
 	Game:      {browserSamples + "origin-game.json.gz", browserSamples + "game-link.txt"},
-	LabFolder: {"www/cli/lab/testdata/new-*.txtar"},
+	LabFolder: {"www/internal/lab/testdata/new-*.txtar"},
 	Server:    {"raft/server/testdata/*/backup", "raft/server/testdata/*/server-1"},
 	Tickets:   {"raft/server/example/testdata/*/tickets.tar.gz"},
 }

@@ -12,7 +12,7 @@ import (
 	"syscall"
 
 	"tabraft/signaling"
-	"tabraft/www/cli/serve"
+	"tabraft/www/internal/serve"
 )
 
 func main() {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestPrintedCommandsWorkWhenPasted in www/cli/lab gives such words to real shells.
+// TestPrintedCommandsWorkWhenPasted in www/internal/lab gives such words to real shells.
 func TestQuote(t *testing.T) {
 	link := "https://example.org/lab/#work=" + strings.Repeat("a", maxWord)
 	for _, c := range []struct{ word, elsewhere, onWindows string }{

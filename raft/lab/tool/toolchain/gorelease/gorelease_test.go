@@ -2,7 +2,7 @@ package gorelease
 
 import "testing"
 
-// TestAnyInstalledGo in www/cli/lab tests Select with real releases.
+// TestAnyInstalledGo in www/internal/lab tests Select with real releases.
 func TestKnownReleases(t *testing.T) {
 	for release, want := range map[string]bool{
 		"go1.26.0": true, "go1.26.8": true, "go1.27rc1": true, "go1.27.5 X:simd": true, "go1.26.8-X:nodwarf5": true,
