@@ -5,4 +5,6 @@
 //
 // With the build tag live, which `make run` uses, the program reads a folder beside it instead, which may be repacked
 // while it runs.
+//
+// This package is no API for other modules.
 package www

@@ -1,4 +1,6 @@
 // Package input finds links in what users copy and type, also after mail and chat programs have changed them.
+//
+// This package is no API for other modules.
 package input
 
 import (

@@ -68,4 +68,6 @@
 // A snapshot has everything that later commands depend on. So a server that restores it, and
 // applies the log after it, is equal to a server that applied the whole log. A command that is
 // repeated after a snapshot still takes effect once. Equal states have equal snapshots.
+//
+// This package is no API for other modules.
 package kv

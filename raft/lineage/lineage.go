@@ -9,6 +9,8 @@
 //
 // Meet decides from two such records and from what the deciding server has observed. Where those facts do not show
 // what the person intended, both histories stay, and a person chooses.
+//
+// This package is no API for other modules.
 package lineage
 
 import (

@@ -26,4 +26,6 @@
 //	search.go     the search for one key
 //	check.go      splitting a history by key, and minimizing a counterexample
 //	describe.go   a counterexample as a sentence
+//
+// This package is no API for other modules.
 package linearizability

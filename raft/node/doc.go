@@ -1,5 +1,4 @@
-// Package node runs one Raft server: a raft.Core with its storage, its transport and its state machine. It is no API
-// for other modules, which use package server.
+// Package node runs one Raft server: a raft.Core with its storage, its transport and its state machine.
 //
 // One goroutine, the event loop, owns the server. Every frame, finished save, proposal and timer becomes an input in
 // the inbox. In each round, the loop passes the inputs to the core and processes the core's raft.Ready: it sends the
@@ -67,4 +66,6 @@
 //
 // memory.go implements the interfaces in memory, so that a whole cluster runs inside one test, in the virtual time of
 // testing/synctest. faults.go injects faults into them.
+//
+// This package is no API for other modules.
 package node

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"io"
 	"math"
+	"net/http"
+	"net/http/httptest"
 	"strconv"
 	"strings"
 	"testing"
@@ -50,6 +52,11 @@ func TestFailedSnapshotLosesNothing(t *testing.T) {
 			return isNaNError(err) && isNaNError(m.Backup(io.Discard))
 		})
 		m.awaitLog("cannot take a snapshot")
+		response := httptest.NewRecorder()
+		m.ServeBackup(response, nil)
+		if response.Code != http.StatusServiceUnavailable || !strings.Contains(response.Body.String(), "NaN") {
+			t.Errorf("ServeBackup answers %d: %q", response.Code, response.Body)
+		}
 	}
 	stop(all...)
 	if _, err := BackupDir(io.Discard, all[0].cfg.Dir, prices{}); !isNaNError(err) {

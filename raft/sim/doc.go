@@ -21,4 +21,6 @@
 //	tabraft sim -seeds 1000 -steps 20000     many worlds, on all cores
 //	tabraft sim -seed 42                     one world, and its trace if it fails
 //	tabraft sim -replay FILE                 a trace, as a transcript
+//
+// This package is no API for other modules.
 package sim

@@ -102,4 +102,6 @@
 //
 // The output lists each server's state changes, its saves (with manual storage) and the messages that it sends. Entries
 // are written index/term.
+//
+// This package is no API for other modules.
 package stage

@@ -117,4 +117,6 @@
 //
 // Decoded data (Entry.Data, a Chunk's Configuration and Data, Proposal.Command,
 // ProposalReply.Result, Snapshot.Data) aliases the input, which must not change afterwards.
+//
+// This package is no API for other modules.
 package wire

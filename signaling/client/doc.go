@@ -20,4 +20,6 @@
 //
 // Read room.go, link.go and encrypt.go (rooms and keys), then client.go and session.go (the connection), dial.go,
 // proxy.go and dial_js.go (WebSockets), and broker_address.go, broker.go and mqtt.go.
+//
+// This package is no API for other modules.
 package client

@@ -1,6 +1,8 @@
 // Package fair shares a limited number of slots, such as connections, among IP addresses. There is no limit per
 // address. When all slots are in use, the address with the most slots loses its least recently active ones. So a school
 // behind one NAT can use every slot, while a host that floods the server cannot lock anybody out.
+//
+// This package is no API for other modules.
 package fair
 
 import (

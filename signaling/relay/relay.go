@@ -8,6 +8,8 @@
 // Package signaling issues the credentials: see [signaling.Credential].
 //
 // Read relay.go (configuration and authentication), network.go (relaying and limits), then sockets.go.
+//
+// This package is no API for other modules.
 package relay
 
 import (

@@ -56,4 +56,6 @@
 // other server asks to join (node/join.go).
 //
 // Files ending in _js.go use the browser. Everything else also runs natively, and is tested there.
+//
+// This package is no API for other modules.
 package tab

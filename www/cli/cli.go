@@ -11,6 +11,8 @@
 // logs and errors to standard error.
 //
 // Each command has a package of its name. internal/command has what they share, such as the parsing of flags.
+//
+// This package is no API for other modules.
 package cli
 
 import (

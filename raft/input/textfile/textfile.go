@@ -1,5 +1,7 @@
 // Package textfile turns the bytes of a file that a user has saved into text. It is apart from package input, because
 // the decoder would make every page's server larger.
+//
+// This package is no API for other modules.
 package textfile
 
 import (

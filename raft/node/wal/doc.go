@@ -53,4 +53,6 @@
 // evidence such damage counts as a crash. A Dir has such evidence: it notices a log that ends too early (length.go) and
 // a directory that was copied (copy.go). Open then sets a field of node.Recovery, and the node asks the other servers
 // before it votes.
+//
+// This package is no API for other modules.
 package wal

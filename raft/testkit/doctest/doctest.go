@@ -5,6 +5,8 @@
 //	```sh test=TestLabGuide
 //	```sh untested="needs a published release"
 //	```text
+//
+// This package is no API for other modules.
 package doctest
 
 import (

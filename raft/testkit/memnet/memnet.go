@@ -1,4 +1,6 @@
 // Package memnet connects clients to a server in memory, so that a test can run them in virtual time.
+//
+// This package is no API for other modules.
 package memnet
 
 import (

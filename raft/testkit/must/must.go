@@ -1,4 +1,6 @@
 // Package must fails a test at the first unexpected error.
+//
+// This package is no API for other modules.
 package must
 
 import (

@@ -1,5 +1,7 @@
 // Package ratio compares two builds in a benchmark. The builds run alternately, so a disturbance of the machine affects
 // both measurements of a round alike, and each round gives one quotient.
+//
+// This package is no API for other modules.
 package ratio
 
 import (

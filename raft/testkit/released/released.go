@@ -2,6 +2,8 @@
 // that data which the repository keeps. The tests of stored data take their cases from this list.
 //
 // To add a release, append it to All, and store its samples where each Kind says. Never change a stored sample.
+//
+// This package is no API for other modules.
 package released
 
 // A Kind is a kind of sample, or a set of such kinds.

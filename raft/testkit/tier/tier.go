@@ -11,6 +11,8 @@
 //	TABRAFT_TIERS=lab,long go test ./raft/lab/tool/builder
 //
 // The value "all" enables every tier that gates a change, which leaves out the nightly one.
+//
+// This package is no API for other modules.
 package tier
 
 import (

@@ -3,6 +3,8 @@
 // The package that owns the Go types has a test, which calls File.Check, and a directive that runs it with -write:
 //
 //	//go:generate go test . -run TestPageTypesAreCurrent -write
+//
+// This package is no API for other modules.
 package tstypes
 
 import (

@@ -5,4 +5,6 @@
 // Start with state.go for the types and facts.go for how they are computed. running.go and stopped.go choose among the
 // problems in problems.go; members.go, election.go and log.go describe the other servers, the last election and the
 // log.
+//
+// This package is no API for other modules.
 package view

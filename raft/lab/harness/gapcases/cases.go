@@ -7,6 +7,8 @@
 //
 // Read cases.go, then the tables in elections.go, consistency.go, logs.go and service.go. server.go accesses the
 // student's code by reflection, network.go simulates its peers, and run.go turns panics and hangs into answers.
+//
+// This package is no API for other modules.
 package gapcases
 
 import (

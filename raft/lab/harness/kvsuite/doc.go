@@ -30,4 +30,6 @@
 //	tests_ctrler.go     the shardctrler until 2024
 //	running.go          a service outside the tests, as a server in a room; running_shards.go adds shards
 //	contents.go         finds the keys and values in a service that runs in a room
+//
+// This package is no API for other modules.
 package kvsuite

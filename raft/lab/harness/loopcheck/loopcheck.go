@@ -1,5 +1,7 @@
 // Package loopcheck detects endless loops in a single-threaded program, where no watchdog can run during such a loop.
 // The compiler of the lab's page (raft/lab/tool/compiler) inserts a call of Tick into each loop of a student's code.
+//
+// This package is no API for other modules.
 package loopcheck
 
 // interval is the number of loop iterations between two calls of Check. It is prime, so that with nested loops, Check

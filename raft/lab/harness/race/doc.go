@@ -38,4 +38,6 @@
 //	channels.go   channels and select
 //	foreign.go    calls of code that was not rewritten
 //	report.go     what happens to a race
+//
+// This package is no API for other modules.
 package race

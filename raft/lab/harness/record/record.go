@@ -21,6 +21,8 @@
 //	submits.go    the calls of an rsm's Submit that have not returned
 //	spin.go       loops that poll without sleeping
 //	aside.go      looking at any run without changing it
+//
+// This package is no API for other modules.
 package record
 
 import (

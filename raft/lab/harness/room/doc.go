@@ -19,4 +19,6 @@
 // The kinds are 1 (request), 2 (reply) and 3 (refusal: no reply will come). Methods of the configuration store have the
 // prefix "store/". The body is encoded with labgob. Term and entries are copied from the request where possible, for
 // display only. Call numbers start at a random value, so that a late reply cannot match a call made after a restart.
+//
+// This package is no API for other modules.
 package room

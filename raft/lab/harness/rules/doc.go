@@ -104,4 +104,6 @@
 //
 // To add a rule, describe it in a catalog file, report it from a checker, and add a mutant that violates it to package
 // mutants. Package internal/variants checks that correct Rafts cause no findings.
+//
+// This package is no API for other modules.
 package rules

@@ -3,6 +3,8 @@
 //
 // groups.go applies requests to one of the student's group servers as if they came from the Raft log. controllers.go
 // runs the student's controller against simulated groups.
+//
+// This package is no API for other modules.
 package shardcases
 
 import (

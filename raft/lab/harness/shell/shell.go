@@ -3,6 +3,8 @@
 // One form works in bash, zsh, fish, PowerShell and cmd: double quotes, forward slashes, one command per line, and
 // neither a dollar sign nor a VAR= prefix. Single quotes do not: cmd takes them for a part of the word, so that
 // `go test -run '^TestA$'` runs no test there, and passes.
+//
+// This package is no API for other modules.
 package shell
 
 import (

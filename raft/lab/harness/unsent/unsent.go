@@ -3,6 +3,8 @@
 // Package labgob warns about every such field, but most do no harm in a given run: they hold zero, or they are saved by
 // a server that never restarts. This package keeps only the fields that have lost a value. Package unexported then
 // decides from the source code whether anything reads them.
+//
+// This package is no API for other modules.
 package unsent
 
 import (

@@ -11,6 +11,8 @@
 //	processes.go keeps the servers of 2026 in one process
 //	build.go     the test binary, which a builder.Program runs; record.go instruments it
 //	scan.go      finds the line whose delay fails a test
+//
+// This package is no API for other modules.
 package checkout
 
 import (

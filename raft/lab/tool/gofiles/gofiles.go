@@ -1,6 +1,8 @@
 // Package gofiles decides which files of a student's packages are compiled, by the rules of go build. The commands, the
 // grader, and the page's compiler and editor all ask it. It imports only the standard library, because it is also
 // copied into the page's compiler.
+//
+// This package is no API for other modules.
 package gofiles
 
 import (

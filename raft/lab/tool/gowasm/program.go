@@ -4,6 +4,8 @@
 //	jumps.go    plain branches in place of Go's dispatch loop
 //	parts.go    splits large functions; function.go parses them, and sections.go adds the parts to the module
 //	reader.go   reads WebAssembly's encodings
+//
+// This package is no API for other modules.
 package gowasm
 
 import (

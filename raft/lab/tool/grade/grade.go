@@ -29,6 +29,8 @@
 //
 // gradescope.go, results.go and classroom50.go implement autograders, exam.go exams, and copies.go and similar.go
 // the checks for copied code.
+//
+// This package is no API for other modules.
 package grade
 
 import (

@@ -18,6 +18,8 @@
 //
 // The package needs no type information and imports only the standard library, because it is also part of the compiler
 // that the lab's page runs.
+//
+// This package is no API for other modules.
 package instrument
 
 import (

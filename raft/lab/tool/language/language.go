@@ -11,6 +11,8 @@
 // Imported packages are read from outlines, which have no function bodies: see package outline.
 //
 // Offsets count bytes, except in request.go, which is the interface to the page.
+//
+// This package is no API for other modules.
 package language
 
 import (

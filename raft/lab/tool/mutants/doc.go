@@ -16,4 +16,6 @@
 // To work on the table, select mutants with -bug and the lab's tests with -in:
 //
 //	go test ./raft/lab/tool/mutants -v -bug 'heartbeat' -in 2B -seeds 5
+//
+// This package is no API for other modules.
 package mutants

@@ -9,6 +9,8 @@
 //	statements.go   go, select, range and the other statements
 //	expressions.go  reads and writes, and when they take place
 //	calls.go        locks, and functions that were not rewritten
+//
+// This package is no API for other modules.
 package races
 
 import (

@@ -27,4 +27,6 @@
 //
 //	the lab's page            the Raft at the top, services in kvraft and shardkv1; no go.mod; imports "myraft"
 //	lab new -from SERVICE     the service at the top, its Raft in a subfolder; a go.mod
+//
+// This package is no API for other modules.
 package submission

@@ -6,6 +6,8 @@
 //	vet.go      runs go vet on the patched packages
 //	gorelease   the supported Go releases, and which one is used
 //	patches     virtualtime for all test programs, course for a course's own tests, sandbox for grading
+//
+// This package is no API for other modules.
 package toolchain
 
 import (

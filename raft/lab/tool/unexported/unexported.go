@@ -3,6 +3,8 @@
 //
 // An unexported field can be harmless although it has a value: a timestamp that only the sender reads, or a note that
 // is only printed. So a field counts only if it is read on the receiving side, outside a call that prints.
+//
+// This package is no API for other modules.
 package unexported
 
 import (

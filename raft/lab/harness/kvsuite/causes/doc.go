@@ -30,4 +30,6 @@
 //	shardkv.go     the sharded service until 2024
 //
 //	diagnose.go    which of these rules can explain which failure; diagnose_shards.go does the same for shards
+//
+// This package is no API for other modules.
 package causes

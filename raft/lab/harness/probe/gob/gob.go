@@ -1,6 +1,8 @@
 // Package gob replaces encoding/gob in a course's tester while grading. It reads and writes the same streams, but uses
 // the caches of package labgob. Otherwise a run spends most of its time compiling a decoder for each message, and
 // encoding the whole log for each entry.
+//
+// This package is no API for other modules.
 package gob
 
 import (

@@ -1,5 +1,7 @@
 // Package sample provides the checkout of a small invented course, for tests. This repository must not contain the code
 // of any real course.
+//
+// This package is no API for other modules.
 package sample
 
 import (

@@ -2,6 +2,8 @@
 // only its own memory, its standard streams and an in-memory disk (disk.go). Its clock and random numbers are derived
 // from the seed, as in the browser (raft/lab/harness/seeded), so runs are deterministic. Only a request for real time
 // uses this computer's clock.
+//
+// This package is no API for other modules.
 package sandbox
 
 import (

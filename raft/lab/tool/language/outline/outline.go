@@ -1,5 +1,7 @@
 // Package outline reduces packages to what an editor needs to know about them: the exported declarations and their
 // comments, as Go source without function bodies.
+//
+// This package is no API for other modules.
 package outline
 
 import (

@@ -1,4 +1,6 @@
 // Package overlay makes the go command build a student's packages with the lab's race detector: see package races.
+//
+// This package is no API for other modules.
 package overlay
 
 import (

@@ -2,6 +2,8 @@
 // versions that it knows.
 //
 // The installed Go compiles this package for www/dev/selectgo.go, so it may use nothing that Go 1.13 lacks.
+//
+// This package is no API for other modules.
 package gorelease
 
 import (
