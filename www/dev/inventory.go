@@ -23,6 +23,7 @@ func (t test) pkg() string {
 const (
 	browserModule = "www/e2e"
 	deployModule  = "signaling/e2e"
+	ticketsModule = "raft/server/example/tickets"
 )
 
 // defaultTier returns the tier of a module's tests that declare none, or "" for a module that no tier runs.
@@ -30,6 +31,8 @@ func defaultTier(module string) string {
 	switch {
 	case module == "." || module == browserModule:
 		return "fast"
+	case module == ticketsModule:
+		return "long"
 	case module == deployModule || strings.HasPrefix(module, "raft/bench"):
 		return "nightly"
 	}

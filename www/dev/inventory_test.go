@@ -98,6 +98,7 @@ var (
 func whyUntiered(repository fs.FS, x test, f *ast.FuncDecl) (problem string) {
 	tiers, known := map[string][]string{
 		".": {"fast", "lab", "long", "nightly", "manual"}, browserModule: {"fast", "browser", "nightly", "manual"},
+		ticketsModule: {"long"},
 	}[x.module]
 	// TestBrowserPackages runs the tests of some packages under GOOS=js in a tab, with flags of their own.
 	inTab, _ := fs.ReadFile(repository, "www/e2e/packages_test.go")

@@ -109,7 +109,7 @@ func lintOtherBuilds(sh *shell) error {
 		// their dependencies.
 		sh.in("raft/bench").check("go", "vet", "./..."),
 		sh.in("raft/bench/load").check("go", "vet", "./..."),
-		sh.in("raft/server/example/tickets").check("go", "vet", "./..."))
+		sh.in(ticketsModule).check("go", "vet", "./..."))
 }
 
 // followUpErrors matches the follow-up errors that every analyzer prints for every package after one compile error.

@@ -32,7 +32,9 @@ var (
 
 // native returns a predicate for the tests of the main module that are in one of the tiers.
 func native(tiers ...string) func(test) bool {
-	return func(t test) bool { return t.module == "." && slices.Contains(tiers, t.tier) }
+	return func(t test) bool {
+		return (t.module == "." || t.module == ticketsModule) && slices.Contains(tiers, t.tier)
+	}
 }
 
 // inBrowser returns a predicate for the browser tests that are in one of the tiers.

@@ -178,15 +178,6 @@ func TestTicketsSurviveKills(t *testing.T) {
 	c.check(2)
 }
 
-func TestTicketsPassTheirOwnTest(t *testing.T) {
-	tier.Lab(t)
-	test := exec.Command("go", "test", "-vet=off", "-count=1", "-v")
-	test.Dir, test.Env = "tickets", append(os.Environ(), "GOWORK=off")
-	if out, err := test.CombinedOutput(); err != nil || !bytes.Contains(out, []byte("--- PASS")) {
-		t.Errorf("%v\n%s", err, out)
-	}
-}
-
 func TestManualShowsTheTickets(t *testing.T) {
 	for _, code := range doctest.Blocks(t) {
 		if !strings.Contains(doctest.Read(t, "raft/server/example/tickets/machine.go"), code) {
