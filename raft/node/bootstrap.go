@@ -58,6 +58,9 @@ func beginBootstrap(cfg *Config, core *raft.Core) (*bootstrapping, error) {
 	if !first.Configuration().IsVoter(cfg.ID) || b.Cluster == 0 {
 		return nil, errors.New("a Bootstrap needs a Cluster, and this server among its voters")
 	}
+	if cfg.InitialState != "" {
+		b.Digest = ^b.Digest // a server without one, as of the previous release, would keep its own machine's state
+	}
 	return &bootstrapping{first: b.First, Bootstrap: recovery.Bootstrap{
 		Self: cfg.ID, First: first.Report(), Proposal: b.Cluster, Digest: b.Digest, Initial: cfg.InitialState,
 		Majority: cfg.BootstrapWithMajority, Restores: b.First.Snapshot != nil,
@@ -106,13 +109,13 @@ func (n *Node) advanceBootstrap(now time.Duration) {
 		r.history.Proposals, r.history.Initial = d.Proposals, d.Initial
 		r.save()
 		n.membership.entering = true
-		go n.completeBootstrap(d, r.bootstrap.firstSave(d.Initial))
+		go n.completeBootstrap(d.Cluster, r.bootstrap.firstSave(d.Initial))
 	}
 }
 
 // completeBootstrap stores the cluster's id and the first save, and then runs the server with them. After a crash
 // between the two writes, the log is still empty.
-func (n *Node) completeBootstrap(d recovery.Decision, first *raft.Save) {
+func (n *Node) completeBootstrap(cluster uint64, first *raft.Save) {
 	st := storedAfter(first)
 	begin := func(err error) {
 		n.call(func() {
@@ -123,13 +126,15 @@ func (n *Node) completeBootstrap(d recovery.Decision, first *raft.Save) {
 				n.end(fmt.Errorf("bootstrapping the cluster: %w", err))
 				return
 			}
-			n.cluster, n.recovery.bootstrap = d.Cluster, nil
+			n.cluster, n.recovery.bootstrap = cluster, nil
 			n.membership.changes++
 		}, func(error) {})
 	}
-	if err := n.storeCluster(d.Cluster, d.Initial); err != nil {
-		begin(err)
-		return
+	if n.cfg.Admitted != nil {
+		if err := n.cfg.Admitted(cluster); err != nil {
+			begin(err)
+			return
+		}
 	}
 	n.cfg.Storage.Save(first, begin)
 }

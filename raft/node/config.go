@@ -47,10 +47,8 @@ type Config struct {
 	// so it must not block.
 	WithholdsPast func() bool
 	// InitialState is the result of InitialStateOf, on a server with empty storage. A cluster that this server creates
-	// begins in that state. Before the server enters a cluster that has begun in another one, it calls KeepInitialState
-	// on the state machine's goroutine, and stops after an error. Both are only for StartConcurrent.
-	InitialState     string
-	KeepInitialState func() error
+	// begins in that state. It is only for StartConcurrent.
+	InitialState string
 	// SnapshotsAtOnce is for a log that has begun without an InitialState. It makes a server without a snapshot take one
 	// as soon as a leader has committed an entry, and makes a leader send a snapshot to a server with an empty log. So no
 	// later Machine's own state matters. It is only for StartConcurrent.

@@ -74,19 +74,3 @@ func (n *Node) fetchInitialState(now time.Duration, d recovery.Decision) bool {
 	f := w.fetchFrom(now, d.Source, wire.Header{Cluster: d.Cluster, From: n.cfg.ID}, ref)
 	return f != nil && f.complete
 }
-
-// keepInitialState calls Config.KeepInitialState, if a cluster is known to have begun in another state than this
-// server's machine.
-func (n *Node) keepInitialState(initial string) error {
-	if own := n.cfg.InitialState; own == "" || initial == "" || own == initial {
-		return nil
-	}
-	kept := make(chan error, 1)
-	n.executor.betweenEntries(func(_ ReadResult, err error) {
-		if err == nil {
-			err = n.cfg.KeepInitialState()
-		}
-		kept <- err
-	})
-	return <-kept
-}

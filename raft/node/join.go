@@ -267,9 +267,11 @@ func (n *Node) enterCluster(cluster uint64) {
 		return
 	}
 	n.membership.entering = true
-	initial := n.recovery.history.Initial
 	go func() {
-		err := n.storeCluster(cluster, initial)
+		var err error
+		if n.cfg.Admitted != nil {
+			err = n.cfg.Admitted(cluster)
+		}
 		n.inbox.put(input{kind: inputCall, call: func() {
 			if err != nil {
 				n.end(fmt.Errorf("storing the cluster's id: %w", err))
@@ -285,14 +287,6 @@ func (n *Node) enterCluster(cluster uint64) {
 			n.membership.changes++
 		}})
 	}()
-}
-
-// storeCluster stores the id of a cluster that has begun in the given state. It does not run in the event loop.
-func (n *Node) storeCluster(cluster uint64, initial string) error {
-	if err := n.keepInitialState(initial); err != nil || n.cfg.Admitted == nil {
-		return err
-	}
-	return n.cfg.Admitted(cluster)
 }
 
 // notifyRemoved tells a server that a committed configuration does not contain it, which stops that server. So the

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -194,6 +195,11 @@ func (c brokenConnection) Write(b []byte) (int, error) {
 
 func TestFailedBackupIsReported(t *testing.T) {
 	m := startMembers(t, 1)[0]
+	var text strings.Builder
+	for range 1000 { // more than one write, even compressed
+		text.WriteString(rand.Text())
+	}
+	m.write(text.String())
 	func() {
 		defer func() {
 			if r := recover(); r != http.ErrAbortHandler {

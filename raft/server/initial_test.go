@@ -229,6 +229,36 @@ func TestInitialStateSurvivesRestarts(t *testing.T) {
 	}
 	start(all...)
 	all[1].wantCounts(loaded(2))
+	if backups := all[0].initialBackups(); len(backups) != 2 {
+		t.Errorf("the two earlier starts have left the backups %q", backups)
+	}
+}
+
+func TestStateThatIsLoadedOnlyAtAnEarlierStartIsSaved(t *testing.T) {
+	tier.Long(t)
+	all := newMembers(t, 2)
+	all[0].cfg.Machine = &tally{loaded(1)}
+	start(all[0])
+	all[0].stop()
+	for _, m := range all {
+		m.cfg.Machine = &tally{map[string]int{}}
+	}
+	start(all...)
+	all[0].wantCounts(map[string]int{})
+	all[0].wantSaved(loaded(1))
+}
+
+// A server of the previous release has no initial state, and would keep its own machine's.
+func TestServersWithAndWithoutAnInitialStateDoNotBootstrap(t *testing.T) {
+	tier.Long(t)
+	all := newMembers(t, 2)
+	start(all[0])
+	env, err := realEnvironment(), error(nil)
+	env.Tune = func(c *node.Config) { c.InitialState = "" }
+	all[1].cfg.Machine = &textMachine{}
+	all[1].Server, err = StartIn(all[1].cfg, env)
+	must.Succeed(t, err)
+	all[0].awaitLog("the same release")
 }
 
 // lineList restores every state that a command has made. The empty one becomes a list with an empty line.

@@ -149,7 +149,8 @@ func (s *Server) noteLeader(l Leadership) {
 func (s *Server) logRecovery(r node.RecoveryStatus) {
 	switch {
 	case len(r.Mismatched) > 0:
-		s.log.Warn("cannot bootstrap: start all servers with the same list of addresses, and the same backup",
+		s.log.Warn("cannot bootstrap: start all servers with the same list of addresses, the same backup, and the "+
+			"same release of tabraft",
 			"differing", decimalIDs(r.Mismatched))
 	case r.Reason == node.ErrSuperseded.Error():
 		s.log.Warn("out of service, because another history has replaced this one: telling the other members")

@@ -3,6 +3,7 @@ package server_test
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -52,7 +53,7 @@ func (l *leases) wakeWatchers() {
 	l.changed = make(chan struct{})
 }
 
-// watch calls show with the current leases, and again after each change.
+// watch calls show with the current leases, and again at least after each change.
 func watch(ctx context.Context, s *server.Server, state *leases, show func(names []string)) error {
 	for {
 		var names []string
@@ -64,6 +65,7 @@ func watch(ctx context.Context, s *server.Server, state *leases, show func(names
 		show(names)
 		select {
 		case <-changed:
+		case <-time.After(5 * time.Second): // a server that is cut off sees no change, but its next read fails
 		case <-ctx.Done():
 		case <-s.Done():
 		}
@@ -146,9 +148,9 @@ func TestWatchSeesCommandsThatASnapshotReplaces(t *testing.T) {
 		if len(counts) != 1 || <-counts != 31 {
 			t.Error("the snapshot has not woken the watcher once")
 		}
-		c.Stop(follower)
-		if err := <-ended; err == nil {
-			t.Error("the watch has ended without an error")
+		c.Partition(follower)
+		if err := <-ended; !errors.Is(err, server.ErrNoLeader) {
+			t.Errorf("behind a partition, the watch ends with %v", err)
 		}
 	})
 }

@@ -213,6 +213,9 @@ func (l *runner) runStage(ctx context.Context, s stage, bin, overlay string) (st
 		}
 		cmd = exec.Command(bin, args...)
 		cmd.Dir = filepath.Join(l.tree.dir(), s.dir)
+		if s.dir != "" {
+			cmd.Env = append(os.Environ(), "TABRAFT_TIERS=long") // a named test must not be skipped
+		}
 	}
 	out, err := runLimited(ctx, cmd, s.timeout+buildTimeout)
 	var exit *exec.ExitError

@@ -9,6 +9,7 @@ type patch struct{ name, file, old, new string }
 const (
 	meet         = "lineage/meet.go"
 	bootstrap    = "internal/recovery/bootstrap.go"
+	capture      = "node/internal/machine/capture.go"
 	entry        = "internal/recovery/entry.go"
 	history      = "internal/recovery/history.go"
 	identity     = "internal/recovery/identity.go"
@@ -128,20 +129,25 @@ var scriptedMutants = []script{
 	}},
 	{"server.TestClusterBeginsInTheStateOfItsFirstServer", []patch{
 		{"an initial state is not fetched", "node/bootstrap.go", "case d.Source != raft.None &&", "case false &&"},
-		{"a replaced state is not saved", "node/initial.go", "err = n.cfg.KeepInitialState()", ""},
+		{"a replaced state is not saved", "server/initial.go", "if own == ofCluster {", "if true {"},
 	}},
-	{"server.TestLateServerSavesItsOwnState", []patch{
-		{"a joiner's state is not saved", "node/bootstrap.go", "r.history.Initial = recovery.InitialOf(cluster, r.heard)", ""},
+	{"server.TestEqualMachinesSaveNothing", []patch{
+		{"a joiner does not learn the initial state", "node/bootstrap.go",
+			"r.history.Initial = recovery.InitialOf(cluster, r.heard)", ""},
+	}},
+	{"server.TestServersWithAndWithoutAnInitialStateDoNotBootstrap", []patch{
+		{"two releases bootstrap together", "node/bootstrap.go", "b.Digest = ^b.Digest", ""},
 	}},
 	{"server.TestUnusedMachineRestoresNoSnapshotThatEqualsItsOwn", []patch{
 		{"an equal snapshot is restored", applier, "if !a.isUsed && ", "if false && "},
 	}},
 	{"node/internal/machine.TestOnlyTheSameBytesAreTheSameState", []patch{
-		{"a prefix is the same state", "node/internal/machine/capture.go", "return err == io.EOF", "return err != errDiffers"},
-		{"any bytes are the same state", "node/internal/machine/capture.go", " || !bytes.HasPrefix(b[n:], part)", " || !bytes.HasPrefix(b, nil)"},
+		{"a prefix is the same state", capture, "return err == io.EOF", "return err != errDiffers"},
+		{"any bytes are the same state", capture, " || !bytes.HasPrefix(b[n:], part)", " || !bytes.HasPrefix(b, nil)"},
 	}},
 	{"server.TestFailedSnapshotLosesNothing", []patch{
-		{"the error of a snapshot is dropped", "node/internal/machine/capture.go", "if err != nil {\n\t\treturn func", "if err != nil && false {\n\t\treturn func"},
+		{"the error of a snapshot is dropped", capture, "if err != nil {\n\t\treturn func",
+			"if err != nil && false {\n\t\treturn func"},
 		{"a failed snapshot is not tried again", "node/worker_snapshot.go", " || errors.Is(s.err, ErrNotEncoded)", ""},
 	}},
 	{"internal/recovery.TestLaterAdmissionOrElseTheListedAddressKeepsAnID", []patch{

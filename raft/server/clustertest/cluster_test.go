@@ -64,6 +64,9 @@ func (q *queue) Snapshot() ([]byte, error) {
 	if q.bug == "a Snapshot that forgets a field" {
 		saved.Next = 0
 	}
+	if len(q.Jobs) == 0 {
+		saved.Jobs = nil
+	}
 	var b bytes.Buffer
 	err := gob.NewEncoder(&b).Encode(saved)
 	return b.Bytes(), err
@@ -84,10 +87,13 @@ func (q *queue) Restore(data []byte) error {
 		saved.Next = q.Next
 	}
 	if q.bug != "a Restore that keeps old items" {
-		clear(q.Jobs)
+		q.Jobs = map[int]string{}
 	}
 	maps.Copy(q.Jobs, saved.Jobs)
 	q.Next = saved.Next
+	if q.bug == "a Restore that leaves no map" && len(q.Jobs) == 0 {
+		q.Jobs = nil
+	}
 	return nil
 }
 
@@ -169,6 +175,7 @@ func TestFaultsOfAMachineFailItsTest(t *testing.T) {
 		"a Snapshot that forgets a field": ".Next: 1 becomes 0",
 		"a Snapshot that fails":           "no such encoding",
 		"a Snapshot that never works":     "no such encoding",
+		"a Restore that leaves no map":    "Restore must leave the machine ready",
 		"a Restore that does nothing":     "Restore",
 		"a Restore that fails":            "a bug",
 		"a Restore that forgets a field":  "Restore",

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
 	"testing/synctest"
 	"unsafe"
@@ -56,6 +57,8 @@ func (c *comparison) compare(path string, a, b reflect.Value) {
 		c.note(path, t, b.Type())
 	case t == reflect.TypeFor[sync.Map]():
 		c.compare(path, itemsOf(a), itemsOf(b))
+	case t.PkgPath() == "sync/atomic" && strings.HasPrefix(t.Name(), "Pointer["):
+		c.compare(path, load(a), load(b))
 	case c.skips(t):
 	case t.Kind() == reflect.Pointer, t.Kind() == reflect.Interface:
 		c.compareTargets(path, a, b)
@@ -71,7 +74,7 @@ func (c *comparison) compare(path string, a, b reflect.Value) {
 	case t.Kind() == reflect.Map, t.Kind() == reflect.Slice, t.Kind() == reflect.Array:
 		c.compareItems(path, a, b)
 	case !a.Equal(b) && a.Equal(a): // NaN differs from itself
-		c.note(path, a, b)
+		c.note(path, fmt.Sprintf("%#v", a), fmt.Sprintf("%#v", b))
 	}
 }
 
@@ -148,6 +151,11 @@ func addressable(v reflect.Value) reflect.Value {
 // exposed gives full access to an addressable field, even if it is unexported.
 func exposed(field reflect.Value) reflect.Value {
 	return reflect.NewAt(field.Type(), field.Addr().UnsafePointer()).Elem()
+}
+
+// load returns the content of an atomic.Pointer.
+func load(pointer reflect.Value) reflect.Value {
+	return addressable(pointer).Addr().MethodByName("Load").Call(nil)[0]
 }
 
 // itemsOf returns the content of a sync.Map as an ordinary map.

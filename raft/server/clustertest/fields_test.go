@@ -101,6 +101,7 @@ func TestLostFieldIsNamed(t *testing.T) {
 		owners  map[string]int
 		shared  sync.Map
 		total   atomic.Int64
+		current atomic.Pointer[item]
 		queue   list.List
 		latest  time.Time
 		pending *item
@@ -111,6 +112,7 @@ func TestLostFieldIsNamed(t *testing.T) {
 		".List[].size":  func(s *state, c string) { s.List = append(s.List, item{c, 1}) },
 		".shared":       func(s *state, c string) { s.shared.Store(c, 1) },
 		".total":        func(s *state, _ string) { s.total.Add(1) },
+		".current":      func(s *state, c string) { s.current.Store(&item{Name: c}) },
 		".queue":        func(s *state, c string) { s.queue.PushBack(c) },
 		".latest":       func(s *state, c string) { s.latest = time.Unix(int64(len(c)), 0) },
 		".pending": func(s *state, c string) { // only a late command sets it

@@ -2,6 +2,7 @@ package clustertest
 
 import (
 	"bytes"
+	"runtime/debug"
 	"time"
 )
 
@@ -50,6 +51,12 @@ func (c *Cluster[M]) checkRestore(s step) {
 func (c *Cluster[M]) checkApply(s step) {
 	m := c.restored(s.before)
 	defer closeMachines(m)
+	defer func() {
+		if panicked := recover(); panicked != nil {
+			c.t.Fatalf("the command %.80q panics on a machine that has restored the snapshot %.400q. Restore must leave "+
+				"the machine ready for Apply, also if the state is empty.\n%v\n%s", s.command, s.before, panicked, debug.Stack())
+		}
+	}()
 	if result := m.Apply(s.index, bytes.Clone(s.command)); !bytes.Equal(result, s.result) {
 		c.t.Fatalf("the command %.80q had the result %.80q, and has %.80q when it is repeated on a restored state. %s",
 			s.command, s.result, result, advice)
