@@ -59,8 +59,14 @@ func TestFailedSnapshotLosesNothing(t *testing.T) {
 		}
 	}
 	stop(all...)
-	if _, err := BackupDir(io.Discard, all[0].cfg.Dir, prices{}); !isNaNError(err) {
-		t.Errorf("BackupDir ends with %v", err)
+	refused := 0
+	for _, m := range all {
+		if _, err := BackupDir(io.Discard, m.cfg.Dir, prices{}); isNaNError(err) {
+			refused++
+		}
+	}
+	if refused < 2 { // one disk may lack the command
+		t.Errorf("BackupDir fails for %d directories", refused)
 	}
 	all[2].wipe()
 	restartAll()
