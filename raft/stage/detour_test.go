@@ -238,6 +238,17 @@ func learnerAt(t *testing.T, lesson int, step []string) *learner {
 	return l
 }
 
+// twin returns an independent learner with the same past, which is faster than repeating that past.
+func (l *learner) twin() *learner {
+	s := *l.story
+	s.World = l.story.fork()
+	s.events, s.proof, s.afterInput = slices.Clone(l.story.events), slices.Clone(l.story.proof), s.attempt.evaluate
+	s.lines, s.branches, s.checkpoints = slices.Clone(s.lines), slices.Clone(s.branches), slices.Clone(s.checkpoints)
+	twin := *l
+	twin.story, twin.seen, twin.did, twin.captions = &s, slices.Clone(l.seen), slices.Clone(l.did), slices.Clone(l.captions)
+	return &twin
+}
+
 // At each step of each lesson, the learner makes one move in the picture and then follows the button. That ends at the
 // last goal, or with a sentence and "Start over". Correct Raft is never shown to violate safety. All that the
 // page says on the way is true (claims_test.go), and does not depend on how one arrives (view_test.go).
@@ -248,8 +259,9 @@ func TestButtonLeadsSomewhereAfterAnyMove(t *testing.T) {
 			t.Parallel()
 			var runs, finished, nowhere, moments, claims int
 			for _, step := range stepsOf(t, lesson.number) {
-				for _, move := range learnerAt(t, lesson.number, step).moves() {
-					l := learnerAt(t, lesson.number, step)
+				atStep := learnerAt(t, lesson.number, step)
+				for _, move := range atStep.moves() {
+					l := atStep.twin()
 					l.act(move)
 					l.watch(100 * time.Millisecond)
 					runs++

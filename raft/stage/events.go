@@ -19,6 +19,9 @@ type recorder struct {
 	broken *Broken
 	proof  []eventRef // the events that demonstrate the violation
 	buffer object     // a buffer for the next event
+	// isMuted is set in a copy of which only the state is read. It omits the frequent events and the commands' output,
+	// which take half of a simulation's time.
+	isMuted bool
 }
 
 // object is an unfinished JSON object.
@@ -115,7 +118,7 @@ func (w *World) server(o *object, name string, id raft.ID) {
 }
 
 func (w *World) showSent(f *flight) {
-	if w.indexOf(f.To) < 0 {
+	if w.isMuted || w.indexOf(f.To) < 0 {
 		return
 	}
 	kind, reply := strings.CutSuffix(f.Type.String(), "Reply")
@@ -159,13 +162,16 @@ func (w *World) carriedEntries(m *raft.Message) []raft.Entry {
 }
 
 func (w *World) showReceived(f *flight) {
+	if w.isMuted {
+		return
+	}
 	o := w.event("received")
 	o.number("message", f.number)
 	w.add(o)
 }
 
 func (w *World) showLost(f *flight, why string) {
-	if w.indexOf(f.To) < 0 {
+	if w.isMuted || w.indexOf(f.To) < 0 {
 		return
 	}
 	o := w.event("lost")
@@ -238,6 +244,9 @@ func (w *World) showAll() {
 
 // show adds an event with all changes of a server's state since the last event about that server.
 func (w *World) show(h *host) {
+	if w.isMuted {
+		return
+	}
 	was, is := h.shown, w.displayState(h)
 	o := w.event("server")
 	w.server(o, "server", h.id)

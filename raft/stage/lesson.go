@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 )
 
 // lesson.go: each file in lessons/ is a lesson, ordered by name. The leading digits are the lesson's permanent id,
@@ -109,9 +110,12 @@ type action struct{ label, commands string }
 //go:embed lessons/*.txt
 var lessonFiles embed.FS
 
-// readLessons reads all lessons. They are part of the program, so a mistake in one is a panic,
+// readLessons returns all lessons. Its callers share the result, and must not change it.
+var readLessons = sync.OnceValue(parseLessons)
+
+// parseLessons reads all lessons. They are part of the program, so a mistake in one is a panic,
 // which the tests find.
-func readLessons() []lesson {
+func parseLessons() []lesson {
 	files, err := lessonFiles.ReadDir("lessons")
 	if err != nil {
 		panic(err)

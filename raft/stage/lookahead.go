@@ -82,7 +82,7 @@ func (g *goal) deadEndReason(w *World) string {
 // reaches the next goal.
 func (s *Story) leadsToGoal(first string) bool {
 	w, a := s.fork(), s.attempt
-	w.afterInput = a.evaluate
+	w.afterInput, w.isMuted = a.evaluate, true
 	goal, end := a.nextGoal(), w.at+lookaheadTime
 	for commands, presses := first, 0; commands != startOver; commands = a.nextAction(w).commands {
 		if commands != "" {

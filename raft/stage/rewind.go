@@ -71,7 +71,7 @@ func (s *Story) rebuild(lines []line, at time.Duration) {
 	}
 	c := s.checkpoints[n-1]
 	s.World, s.attempt.progress, s.checkpoints, s.outlook = c.world.fork(), c.progress, s.checkpoints[:n], outlook{}
-	s.afterInput = s.attempt.evaluate
+	s.afterInput, s.isMuted = s.attempt.evaluate, s.isCopy
 	if !s.isCopy {
 		s.events = slices.Clip(events[:c.events])
 	}
@@ -91,7 +91,7 @@ func (s *Story) rebuild(lines []line, at time.Duration) {
 // replay rebuilds the world from commands.
 func (s *Story) replay(lines []line) {
 	s.World, s.lines, s.checkpoints, s.outlook = New(), nil, nil, outlook{}
-	s.afterInput = s.attempt.evaluate
+	s.afterInput, s.isMuted = s.attempt.evaluate, s.isCopy
 	s.attempt.forgetHistory()
 	for _, l := range lines {
 		s.redo(l.text) // any error was reported when the command first ran

@@ -70,7 +70,7 @@ func (w *World) Run(line string) (out string, err error) {
 		a.words[0] = strconv.Itoa(int(h.id))
 	}
 	w.out.Reset()
-	w.quiet, w.until, w.currentCommand = false, never, a
+	w.quiet, w.until, w.currentCommand = w.isMuted, never, a
 	if a.timeLimit > 0 {
 		w.until = w.at + a.timeLimit
 	}

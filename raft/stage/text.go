@@ -10,6 +10,9 @@ import (
 // text.go: formats servers, messages and entries for command output. Entries are written index/term.
 
 func (w *World) printChanges(h *host, was *checkedState) {
+	if w.isMuted {
+		return
+	}
 	is := &h.seen
 	var news []string
 	if is.Role != was.Role || is.Term != was.Term {

@@ -189,13 +189,17 @@ func (w *World) play(d time.Duration) {
 
 // next returns the next message delivery or timeout, and its time.
 func (w *World) next() (at time.Duration, happen func()) {
-	at = never
+	at, first := never, -1
 	for i := range w.net {
-		if f := w.net[i]; f.due < at {
-			at, happen = f.due, func() {
-				w.take(&f)
-				w.arrive(&f)
-			}
+		if due := w.net[i].due; due < at {
+			at, first = due, i
+		}
+	}
+	if first >= 0 {
+		happen = func() {
+			f := w.net[first]
+			w.take(&f)
+			w.arrive(&f)
 		}
 	}
 	for _, h := range w.hosts {
