@@ -95,10 +95,17 @@ func (s *scratch) copyTree(root, except string) {
 func checkoutAround(dir string) string {
 	for _, marker := range []string{".git", "go.mod"} {
 		for at := dir; at != filepath.Dir(at); at = filepath.Dir(at) {
-			if _, err := os.Stat(filepath.Join(at, marker)); err == nil {
+			if _, err := os.Stat(filepath.Join(at, marker)); err == nil && !isTabraft(at) {
 				return at
 			}
 		}
 	}
 	return dir
+}
+
+// isTabraft reports whether a folder is the top of tabraft's own repository. That is no student's checkout, and copying
+// it would take longer than most runs.
+func isTabraft(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, "raft", "lab", "tool", "builder", "scratch.go"))
+	return err == nil
 }
