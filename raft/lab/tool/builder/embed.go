@@ -20,7 +20,7 @@ var (
 func Embedded(files fs.FS, folder, source string) map[string]string {
 	found := map[string]string{}
 	inside, err := submission.Sub(files, folder)
-	if err != nil {
+	if err != nil || !strings.Contains(source, "//go:embed") { // embedLine is slow
 		return found
 	}
 	add := func(name string, d fs.DirEntry, err error) error {

@@ -40,8 +40,11 @@ func (x *index) facts(folder string) *folderFacts {
 	has := entryPointsOf(found)
 	facts.isShardPart = facts.kind == course.Shards && (has["StartServerShardGrp"] != nil || !makesShardClerk(has))
 	for _, f := range found {
+		if f.isTest() || f.isTester() {
+			continue
+		}
 		for _, i := range f.tree.Imports {
-			if !f.isTest() && !f.isTester() && !slices.Contains(facts.imports, pathOf(i)) {
+			if !slices.Contains(facts.imports, pathOf(i)) {
 				facts.imports = append(facts.imports, pathOf(i))
 			}
 		}

@@ -54,7 +54,11 @@ func (x *index) packagesIn(folder string) (all []Package) {
 	if !x.mayHavePackage(folder) {
 		return nil
 	}
-	facts, p := x.facts(folder), x.packageAt(folder)
+	facts := x.facts(folder)
+	if !facts.hasRaft && facts.kind == "" {
+		return nil // as for the lab's exam.Make in a student's module, whose dependencies are the whole harness
+	}
+	p := x.packageAt(folder)
 	if facts.hasRaft {
 		raft := p
 		raft.Kind, raft.Raft = "", ""
