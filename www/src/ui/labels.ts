@@ -159,7 +159,8 @@ export function formatList(names: readonly string[]): string {
 
 /** Formats an integer with thousands separators: 12345 as "12,345". */
 export function formatThousands(n: number): string {
-  return n.toLocaleString("en-US");
+  // The first use of a locale takes tens of milliseconds, which would delay a new tab.
+  return Number.isInteger(n) && Math.abs(n) < 1000 ? String(n) : n.toLocaleString("en-US");
 }
 
 /** Formats a size in bytes: 12345 as "12 KB". 1 KB is 1000 bytes. */
