@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/nodejs"
 	"tabraft/raft/testkit/tier"
 )
 
@@ -170,8 +171,8 @@ func main() {
 		row, err := tb.labRow(test)
 		must.Succeed(s.t, err)
 		_, seed, _ := strings.Cut(row.Again, "with seed ")
-		run := exec.Command(node, "--stack-size=8192", "--require", seeded, "--require", order,
-			filepath.Join(strings.TrimSpace(string(goroot)), "lib", "wasm", "wasm_exec_node.js"), wasm)
+		run := exec.Command(node, nodejs.LazyWasm("--stack-size=8192", "--require", seeded, "--require", order,
+			filepath.Join(strings.TrimSpace(string(goroot)), "lib", "wasm", "wasm_exec_node.js"), wasm)...)
 		run.Env = []string{"TEST=" + test, "TABRAFT_SEED=" + seed, "PATH=" + os.Getenv("PATH")}
 		out, err := run.Output()
 		var native struct{ Digest string }

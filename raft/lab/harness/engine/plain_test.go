@@ -16,6 +16,7 @@ import (
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/tool/toolchain"
 	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/nodejs"
 	"tabraft/raft/testkit/tier"
 )
 
@@ -150,7 +151,8 @@ func runProgramJS(t *testing.T, run, seed string, more ...string) (r engine.Repo
 	seeded, err := filepath.Abs("../seeded/seeded.js")
 	must.Succeed(t, err)
 	loader := filepath.Join(strings.TrimSpace(string(goroot)), "lib", "wasm", "wasm_exec_node.js")
-	cmd := exec.Command(node, append([]string{"--stack-size=8192", "--require", seeded, loader, wasm, run, seed}, more...)...)
+	args := nodejs.LazyWasm("--stack-size=8192", "--require", seeded, loader, wasm, run, seed)
+	cmd := exec.Command(node, append(args, more...)...)
 	// wasm_exec_node.js fails with a large environment.
 	cmd.Env = []string{"TABRAFT_SEED=" + seed, "PATH=" + os.Getenv("PATH")}
 	r, stderr, ok := runProgram(t, cmd)

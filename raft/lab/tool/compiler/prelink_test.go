@@ -13,6 +13,7 @@ import (
 	"tabraft/raft/lab/tool/toolchain"
 	"tabraft/raft/lab/tool/toolchain/gorelease"
 	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/nodejs"
 	"tabraft/raft/testkit/tier"
 )
 
@@ -99,8 +100,8 @@ func testLinkedModule(t *testing.T, node string) {
 			t.Errorf("%s has no %q, which www/src/lab/compile/tool.ts needs (%v)", loader, private, err)
 		}
 	}
-	said, err := exec.Command(node, "--stack-size=8192", script, loader,
-		filepath.Join(temp, "base.wasm"), filepath.Join(temp, "first.wasm")).CombinedOutput()
+	said, err := exec.Command(node, nodejs.LazyWasm("--stack-size=8192", script, loader,
+		filepath.Join(temp, "base.wasm"), filepath.Join(temp, "first.wasm"))...).CombinedOutput()
 	if want := features.All(); err != nil || string(said) != want {
 		t.Errorf("got (error: %v)\n%s\nwant\n%s", err, said, want)
 	}
