@@ -108,9 +108,10 @@ func (l *labFolder) awaitChange(ctx context.Context) bool {
 // files.
 func (l *labFolder) fingerprint() string {
 	var all strings.Builder
+	library := filepath.Join(l.dir, builder.LibraryFolder)
 	_ = filepath.WalkDir(l.dir, func(path string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.IsDir() && path != l.dir && entry.Name()[0] == '.' {
-			return filepath.SkipDir // .git has many files
+		if err == nil && entry.IsDir() && path != l.dir && (entry.Name()[0] == '.' || path == library) {
+			return filepath.SkipDir // .git and the copy of the lab's packages have many files
 		}
 		if err == nil && filepath.Ext(path) == ".go" {
 			if info, err := entry.Info(); err == nil {

@@ -25,8 +25,8 @@ import (
 	"tabraft/raft/lab/tool/toolchain"
 )
 
-// libraryFolder is the folder in a student's module for a copy of the lab's packages.
-const libraryFolder = "tabraft"
+// LibraryFolder is the folder in a student's module for a copy of the lab's packages.
+const LibraryFolder = "tabraft"
 
 // ErrNotEmpty is returned by New if the folder is not empty.
 var ErrNotEmpty = errors.New("the folder is not empty")
@@ -196,7 +196,7 @@ func create(dir string, fill func(name string) (module, error)) error {
 	if err != nil {
 		return err
 	}
-	if err := writeLibrary(filepath.Join(dir, libraryFolder)); err != nil {
+	if err := writeLibrary(filepath.Join(dir, LibraryFolder)); err != nil {
 		return err
 	}
 	return m.write(dir, name)
@@ -206,7 +206,7 @@ func create(dir string, fill func(name string) (module, error)) error {
 func (m module) write(dir, name string) error {
 	goLine := "go " + cmp.Or(m.goLine, libraryGoLine)
 	mod := "module " + name + "\n\n" + goLine + "\n\nrequire tabraft v0.0.0\n\n" +
-		"// The lab's packages come with this folder.\nreplace tabraft => ./" + libraryFolder + "\n"
+		"// The lab's packages come with this folder.\nreplace tabraft => ./" + LibraryFolder + "\n"
 	if m.work != nil && len(m.work.Requires) > 0 {
 		mod += "\nrequire (\n"
 		for _, r := range m.work.Requires {
@@ -251,7 +251,7 @@ func ownLibrary(root string) *modfile.File {
 	text, _ := os.ReadFile(filepath.Join(root, "go.mod")) // the go command reports errors
 	mod, err := modfile.Parse("go.mod", text, nil)
 	if err != nil || !slices.ContainsFunc(mod.Replace, func(r *modfile.Replace) bool {
-		return r.Old.Path == "tabraft" && filepath.Clean(r.New.Path) == libraryFolder
+		return r.Old.Path == "tabraft" && filepath.Clean(r.New.Path) == LibraryFolder
 	}) {
 		return nil
 	}

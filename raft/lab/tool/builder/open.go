@@ -42,7 +42,7 @@ func Copy(from Location, module string) (*Package, error) {
 		return nil, err
 	}
 	p := &Package{From: from, Root: temp, Import: module, copied: true}
-	if err := errors.Join(writeLibrary(filepath.Join(temp, libraryFolder)), p.refresh(libraryGoLine)); err != nil {
+	if err := errors.Join(writeLibrary(filepath.Join(temp, LibraryFolder)), p.refresh(libraryGoLine)); err != nil {
 		p.Close()
 		return nil, err
 	}
@@ -75,7 +75,7 @@ func (p *Package) refresh(goLine string) error {
 		return err
 	}
 	for _, entry := range old {
-		if entry.Name() != libraryFolder {
+		if entry.Name() != LibraryFolder {
 			if err := os.RemoveAll(filepath.Join(p.Root, entry.Name())); err != nil {
 				return err
 			}
