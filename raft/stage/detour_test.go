@@ -245,7 +245,8 @@ func (l *learner) twin() *learner {
 	s.events, s.proof, s.afterInput = slices.Clone(l.story.events), slices.Clone(l.story.proof), s.attempt.evaluate
 	s.lines, s.branches, s.checkpoints = slices.Clone(s.lines), slices.Clone(s.branches), slices.Clone(s.checkpoints)
 	twin := *l
-	twin.story, twin.seen, twin.did, twin.captions = &s, slices.Clone(l.seen), slices.Clone(l.did), slices.Clone(l.captions)
+	twin.story = &s
+	twin.seen, twin.did, twin.captions = slices.Clone(l.seen), slices.Clone(l.did), slices.Clone(l.captions)
 	return &twin
 }
 
