@@ -137,12 +137,6 @@ func TestLabAfterItsDatabaseWasDeleted(t *testing.T) {
 	evictWhileClosed()
 	tb.waitFiles("raft.go util.go persister.go")
 
-	tb.writeWord("of Mia")
-	other.eval(`localStorage.setItem("tabraft.afresh", JSON.stringify({ at: Date.now(), codeOf: "Mia" }))`, nil)
-	wantWithout("of Mia")
-	evictWhileClosed()
-	wantWithout("of Mia")
-
 	tb.eval(`lab.write("large.go", "package raft\n" + ("// " + "x".repeat(100) + "\n").repeat(5000))`, nil)
 	tb.writeWord("too large")
 	evictWhileClosed()

@@ -27,6 +27,9 @@ import (
 //	class-link.txt            a class's link; its storage is in origin-teacher.json.gz and origin-student.json.gz
 //	origin-game.json.gz       a browser's storage with a room of the React guide's game, whose link is game-link.txt
 //	class-file.json           that class, saved as a file
+//	origin-shared-*.json.gz   a computer that Ann Lee, Bob Ray and Cy Fox have used in turn, with "// by Ann" and so on in
+//	                          their code. In "arrived", Cy has not opened the lab yet. In "left", he has left the class,
+//	                          and a stranger has done a lesson. "teacher" has been away since Bob joined
 //
 // A browser's storage consists of localStorage, the IndexedDB databases, and the OPFS files by path. Each object store
 // has its keyPath and its rows, as [key, value]. Bytes are in base64, and inside a row they are written as {base64}.

@@ -185,7 +185,7 @@ func checkReleasedClass(t *testing.T, r release) {
 	stored := waitBoard(t, teacher, "the stored student", loadTimeout, func(people []boardRow) bool {
 		return len(people) == 1 && people[0].Name == "Zoë"
 	})
-	students.open(s.url + "learn/")
+	continueAs(students.open(s.url+"learn/"), "Zoë")
 	waitBoard(t, teacher, "the student to return", loadTimeout, func(people []boardRow) bool {
 		return len(people) == 1 && people[0].ID == stored[0].ID && people[0].Here
 	})

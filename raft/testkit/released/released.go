@@ -34,6 +34,8 @@ const (
 	Tickets
 	// Game is the React guide's game in the browser of its creator, from the last release with <RoomProvider invitation>.
 	Game
+	// SharedComputer is a browser that three students have used, from the last release with one set of work.
+	SharedComputer
 )
 
 // A Release is a version of tabraft that has stored data.
@@ -66,7 +68,7 @@ var All = []Release{
 	{Commit: "c99b65aa", NumberedKeys: 320, Samples: inBrowsers | Server | Tickets},
 	{Commit: "68cfe4d4", NumberedKeys: 320, Samples: inBrowsers | Server | Tickets},
 	{Commit: "88a2a09c", NumberedKeys: 320, Samples: inBrowsers | Server | Tickets},
-	{Commit: "2d06a34f", NumberedKeys: 320, Samples: inBrowsers | Server | Tickets | Game},
+	{Commit: "2d06a34f", NumberedKeys: 320, Samples: inBrowsers | Server | Tickets | Game | SharedComputer},
 }
 
 // inBrowsers are the samples from browsers that most releases have.

@@ -22,7 +22,11 @@ var files = map[Kind][]string{
 		browserSamples + "class-link.txt", browserSamples + "class-file.json",
 		browserSamples + "origin-teacher.json.gz", browserSamples + "origin-student.json.gz",
 	},
-	Game:      {browserSamples + "origin-game.json.gz", browserSamples + "game-link.txt"},
+	Game: {browserSamples + "origin-game.json.gz", browserSamples + "game-link.txt"},
+	SharedComputer: {
+		browserSamples + "origin-shared-arrived.json.gz", browserSamples + "origin-shared-left.json.gz",
+		browserSamples + "origin-shared-teacher.json.gz",
+	},
 	LabFolder: {"www/internal/lab/testdata/new-*.txtar"},
 	Server:    {"raft/server/testdata/*/backup", "raft/server/testdata/*/server-1"},
 	Tickets:   {"raft/server/example/testdata/*/tickets.tar.gz"},

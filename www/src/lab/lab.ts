@@ -4,7 +4,7 @@
 // compile/ runs the Go compiler in a Worker, run/ runs the compiled program in a sandbox, races/ looks for data races,
 // and workspace/ stores the files. bugs/, exam/, report/ and room/ are separate pages.
 
-import { inClass } from "../membership/entry";
+import { awaitPerson, inClass } from "../membership/entry";
 import { ownPaper, readQuestions, storePaper } from "../membership/paper";
 import { loadScript, loadText } from "../platform/program";
 import { linkFields } from "../ui/link";
@@ -31,7 +31,7 @@ import { cores, drawPage } from "./page";
 import { Reader, Unreadable } from "./workspace/reader";
 import { Sandbox } from "./run/sandbox";
 import { joinPrograms } from "./compile/whole-program";
-import { readGaps, writeArchive } from "./workspace/work";
+import { readGaps, writeArchive } from "../coursework/archive";
 import type { Lab } from "../coursework/protocol";
 import { metaElements, metaUrl } from "../platform/meta";
 
@@ -46,6 +46,7 @@ applyTheme();
 void main();
 
 async function main(): Promise<void> {
+  await awaitPerson();
   const scripts = ["seeded", "exec", "suite"].map(async (name) => (await fetch(assetUrl(name))).text());
   const sandbox = new Sandbox(Promise.all(scripts), async () => (await fetch(assetUrl("base"))).blob());
   // Decide what to download first. The starter code is precompiled, so it needs only the base module. A student who has
@@ -168,7 +169,7 @@ async function makeExam(builds: Builds, workspace: Workspace): Promise<void> {
   const program = await builds.program(),
     seed = 1 + Math.floor(Math.random() * 1e6);
   const paper = ownPaper(readQuestions(await program?.exam(seed, AbortSignal.timeout(examTimeout)).catch(() => [])));
-  if (paper) storePaper(paper);
+  if (paper) await storePaper(paper);
   history.replaceState(null, "", "#"); // so that Back leads to the lab
   location.assign(at(`lab/exam/${paper ? "" : "#new"}`));
 }

@@ -9,7 +9,7 @@ import { Model } from "./model";
 import type { Problem, SourceFile } from "../coursework/source";
 import { hasPassedPart } from "./results/next-step";
 import { passVerdict, resultsOf } from "./results/verdict";
-import { writeArchive } from "./workspace/work";
+import { writeArchive } from "../coursework/archive";
 import type { Finding, Help, RunRequest } from "../coursework/protocol";
 
 const gap = (number: number, title: string, text: string) =>

@@ -9,6 +9,7 @@ import { Gaps } from "./gaps/gaps";
 import { RaceCheck } from "./races/race-check";
 import { DebugMode } from "./results/debug-mode";
 import { Runs } from "./run/runs";
+import { OutsideCode } from "./workspace/outside";
 import type { Sandbox } from "./run/sandbox";
 import type { Lab } from "../coursework/protocol";
 
@@ -36,6 +37,7 @@ export class Model {
   readonly debug: DebugMode;
   readonly races: RaceCheck;
   readonly lastingErrors: LastingErrors;
+  readonly outside = new OutsideCode();
   /** Emitted when the student follows a report's link to some steps of a part's task. */
   readonly stepsWanted = new Emitter<{ part: string; steps: readonly number[] }>();
 

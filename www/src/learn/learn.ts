@@ -1,5 +1,6 @@
 // The /learn/ page: lessons on the simulator. Guesses and reached goals are stored in the browser.
 
+import { awaitPerson } from "../membership/entry";
 import { button, h, popover, say, set } from "../ui/dom";
 import { PageHeader } from "../ui/page-header";
 import { linkFields } from "../ui/link";
@@ -21,7 +22,9 @@ customElements.define("tabraft-header", PageHeader);
 customElements.define("learn-lesson", LearnLesson);
 customElements.define("stage-rules", StageRules);
 if (location.hash !== "") say(document.querySelector(".say h1")!, "Loading…"); // the static HTML shows lesson 1
-startPage(savedSessionLink).then(runLessons, showStartFailure);
+awaitPerson()
+  .then(() => startPage(savedSessionLink))
+  .then(runLessons, showStartFailure);
 
 /** Returns the link to the saved session of a partly completed lesson. */
 function savedSessionLink(lesson: number): string | undefined {
@@ -162,13 +165,11 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
   /** Ticks the lesson or saves its session, if the history is the student's own. Rewinding changes neither. */
   const keepProgress = (last: View) => {
     if (last.shared) return;
-    const { done, repeats = 0 } = progress[number] ?? {},
-      isFinished = !last.done.includes(false),
+    const isFinished = !last.done.includes(false),
       hasChanged = goalsReached(last) !== kept;
     kept = goalsReached(last);
-    if (done) {
-      if (isFinished && hasChanged) note({ repeats: repeats + 1 });
-    } else if (isFinished) {
+    if (progress[number]?.done) return;
+    if (isFinished) {
       note({ done: true, story: undefined });
       panel.completed();
     } else if (hasChanged) void keep(number, kept);

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { remember } from "../platform/web-storage";
-import { ownPaper, readQuestions, resultOf, storedPaper } from "./paper";
+import { ownPaper, readQuestions, resultOf, loadPaper } from "./paper";
+import { keepRecord } from "./person";
 import type { Question } from "./question-json";
 import { readQuiz } from "./quiz";
 import { meanOf, readResult } from "./result";
@@ -40,10 +41,10 @@ test("the teacher receives only which kinds of questions were answered correctly
   assert.deepEqual([readQuiz(`{"at":5,"ends":9}`), readQuiz("")], [{ at: 5, ends: 9 }, undefined]);
 });
 
-test("a quiz that an earlier version has begun is marked by its own key, also for a kind that is gone", () => {
+test("a quiz that an earlier version has begun is marked by its own key, also for a kind that is gone", async () => {
   const questions = [question("two leaders", "?"), { ...question("line that sends", "?"), own: true }];
   remember("tabraft.exam", JSON.stringify({ test: "5", own: true, questions, given: [1, 0], done: true }));
-  const kept = storedPaper()!;
+  const kept = (await loadPaper())!;
   assert.deepEqual(kept.questions, questions);
   assert.deepEqual(readResult(JSON.stringify(resultOf(kept)))!.right, {
     "two leaders": true,
@@ -56,7 +57,7 @@ test("in a quiz, a paper about a student's own Raft has eight questions, or is n
   const ofCode = { ...question("heartbeat interval", "?"), own: true };
   const lengths = () => [8, 7, 4].map((n) => ownPaper([...common.slice(0, n), ofCode])?.questions.length);
   assert.deepEqual(lengths(), [9, 8, undefined]);
-  remember("tabraft.class", "CODE");
+  keepRecord({ id: "", code: "CODE", usedAt: 0 });
   remember("tabraft.class.CODE", JSON.stringify({ exam: JSON.stringify({ at: 5, ends: 8e15, ended: false }) }));
   assert.deepEqual(lengths(), [8, undefined, undefined]);
 });

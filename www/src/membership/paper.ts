@@ -1,11 +1,15 @@
 // A student's paper: the questions of a quiz or of practice, the answers given, and their storage. lab/exam shows it.
 //
-// All tabs of a browser share one paper. Each change is made to the stored paper, and not to a tab's copy.
+// A person has one paper in each class, which all of their tabs share. Each change is made to the stored paper, and not
+// to a tab's copy. Its questions are large and never change, so they are in the person's database "tabraft-papers".
+// The rest is in localStorage, so that an answer is stored at once.
 
 import { membership } from "./entry";
 import { papersOf } from "./record";
-import { fenceOffLateWrites, forget, remember, remembered } from "../platform/web-storage";
-import { forgetQuizResult, noteQuizResult, progress } from "../ui/progress";
+import { classOf, keep, perClass, personal, storageFull } from "./person";
+import { Database } from "../platform/indexed-db";
+import { rememberedAs } from "../platform/web-storage";
+import { noteQuizResult, progress } from "../ui/progress";
 import { classQuiz, classTime, hasEnded, liveQuiz, timeLeft } from "./quiz";
 import { countAnswers, readResult, type Result } from "./result";
 import type { Question } from "./question-json";
@@ -25,7 +29,11 @@ export interface Paper {
   id?: number;
 }
 
+/** A paper as localStorage has it. Releases without people kept the questions there, too. */
+export type StoredPaper = Omit<Paper, "questions"> & { questions?: unknown };
+
 const key = "tabraft.exam";
+const database = () => new Database(personal("tabraft-papers"), "questions");
 const maxChoices = 8;
 const maxQuestions = 20;
 /** The number of questions in a quiz: one of each kind that the reference Raft is asked about. */
@@ -77,16 +85,24 @@ export function ownPaper(questions: Question[]): Paper | undefined {
   return common.length === quizLength ? newPaper(common, true) : undefined;
 }
 
-export function storedPaper(): Paper | undefined {
-  try {
-    const kept = JSON.parse(remembered(key) ?? "null") as Paper | null,
-      questions = readQuestions(kept?.questions);
-    return kept && questions.length > 0 && questions.length === kept.questions.length && Array.isArray(kept.given)
-      ? { ...kept, questions }
-      : undefined;
-  } catch {
-    return undefined;
-  }
+export function storedPaper(): StoredPaper | undefined {
+  const kept = rememberedAs<Partial<StoredPaper>>(perClass(key), {});
+  return Array.isArray(kept.given) ? (kept as StoredPaper) : undefined;
+}
+
+/** Returns the stored paper with its questions, if the browser still has those. */
+export async function loadPaper(): Promise<Paper | undefined> {
+  const kept = storedPaper();
+  if (!kept) return undefined;
+  const read = () => database().read((store) => store.get([classOf(), kept.id ?? 0]));
+  const questions = readQuestions(kept.questions ?? (await read().catch(() => undefined)));
+  return questions.length > 0 && questions.length === kept.given.length ? latest({ ...kept, questions }) : undefined;
+}
+
+/** Returns a paper that a tab shows with its stored answers, unless another paper has replaced it. */
+export function latest(shown: Paper): Paper {
+  const stored = storedPaper();
+  return stored && isSamePaper(stored, shown) ? { ...stored, questions: shown.questions } : shown;
 }
 
 /** Reports whether the stored paper belongs to the live quiz, and has an answer. */
@@ -102,11 +118,25 @@ export function hasOpenQuiz(): boolean {
 }
 
 /** Stores a new paper, unless the student has begun the live quiz. Returns the paper that is stored then. */
-export function storePaper(paper: Paper): Paper {
-  return hasBegunQuiz() ? storedPaper()! : write(paper);
+export async function storePaper(paper: Paper): Promise<Paper> {
+  const [code, old] = [classOf(), storedPaper()];
+  const change = (body: (store: IDBObjectStore) => void) =>
+    database()
+      .run("readwrite", body)
+      .catch(() => window.dispatchEvent(new Event(storageFull)));
+  await change((store) => store.put(paper.questions, [code, paper.id!]));
+  const kept = (hasBegunQuiz() && (await loadPaper())) || beginPaper(paper);
+  const unused = kept.id === paper.id ? old : paper;
+  if (unused) void change((store) => store.delete([code, unused.id ?? 0]));
+  return kept;
 }
 
-/** Records an answer on the paper that a tab shows, if that is still open. Returns the stored paper. */
+/** Makes a paper the stored one. storePaper also stores its questions. */
+export function beginPaper({ questions, ...paper }: Paper): Paper {
+  return write(paper, questions);
+}
+
+/** Records an answer on the paper that a tab shows, if that is still open. Returns it with its stored answers. */
 export function answer(shown: Paper, index: number, choice: number): Paper {
   return change(shown, (paper) => {
     const given = paper.given.map((old, i) => (i === index ? choice : old));
@@ -114,39 +144,39 @@ export function answer(shown: Paper, index: number, choice: number): Paper {
   });
 }
 
-/** Hands in the paper that a tab shows, if that is still open. Returns the stored paper. */
+/** Hands in the paper that a tab shows, if that is still open. Returns it with its stored answers. */
 export function handIn(shown: Paper): Paper {
   return change(shown, (paper) => ({ ...paper, done: true }));
 }
 
-function change(shown: Paper, edit: (paper: Paper) => Paper): Paper {
-  const stored = storedPaper() ?? shown;
-  return isSamePaper(stored, shown) && isOpen(stored) ? write(edit(stored)) : stored;
+function change(shown: Paper, edit: (paper: StoredPaper) => StoredPaper): Paper {
+  const stored = storedPaper();
+  return stored && isSamePaper(stored, shown) && isOpen(stored) ? write(edit(stored), shown.questions) : latest(shown);
 }
 
 /** Stores a paper so that it survives a reload, and reports a quiz's result to the teacher. */
-function write(changed: Paper): Paper {
-  const paper = { ...changed, at: Math.max(classTime(), (changed.at ?? 0) + 1) };
-  remember(key, JSON.stringify(paper));
+function write(changed: StoredPaper, questions: Question[]): Paper {
+  const stored = { ...changed, at: Math.max(classTime(), (changed.at ?? 0) + 1) };
+  const paper = { ...stored, questions };
+  keep(perClass(key), JSON.stringify(stored));
   if (paper.test) noteQuizResult(JSON.stringify(resultOf(paper)));
   return paper;
 }
 
 /** Reports whether two papers differ at most in their answers. */
-export function isSamePaper(a: Paper, b: Paper): boolean {
-  const textOf = ({ test, questions }: Paper) => JSON.stringify([test, readQuestions(questions)]);
-  return textOf(a) === textOf(b);
+export function isSamePaper(a: StoredPaper, b: StoredPaper): boolean {
+  return a.test === b.test && a.id === b.id;
 }
 
 /** Returns the time that is left for a paper, in milliseconds. Practice has no limit. */
-export function timeFor({ test }: Paper): number {
+export function timeFor({ test }: StoredPaper): number {
   if (test === "") return Infinity;
   const quiz = classQuiz();
   return String(quiz?.at) === test ? timeLeft(quiz, classTime()) : 0;
 }
 
 /** Reports whether a paper takes answers. */
-export function isOpen(paper: Paper): boolean {
+export function isOpen(paper: StoredPaper): boolean {
   return !paper.done && timeFor(paper) > 0;
 }
 
@@ -155,11 +185,6 @@ export function isOver({ test, done }: Pick<Paper, "test" | "done">): boolean {
   if (test === "") return done;
   const quiz = classQuiz();
   return quiz !== undefined && (String(quiz.at) !== test || hasEnded(quiz, classTime()));
-}
-
-/** Reports whether a paper belongs to the quiz of a class that this browser has left. */
-export function hasLeftClass({ test }: Paper): boolean {
-  return test !== "" && classQuiz() === undefined;
 }
 
 /** Submits the answers of a quiz that is over. From this the teacher learns that none of them is still on its way. */
@@ -195,12 +220,6 @@ function teachersPapers(): Result[] {
 
 function isOtherPaper(result: Result, { test, id }: Paper): boolean {
   return result.test === test && result.paper !== undefined && result.paper !== id && countAnswers(result) > 0;
-}
-
-export function forgetPaper(): void {
-  forget(key);
-  fenceOffLateWrites(key);
-  forgetQuizResult();
 }
 
 export function resultOf({ test, done, questions, given, at, id }: Paper): Result {

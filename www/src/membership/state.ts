@@ -8,7 +8,7 @@ export type Fact = readonly [at: number, value: string, time?: number];
 
 export type Facts = Readonly<Record<string, Fact>>;
 
-/** The state that a browser stores for its class. */
+/** The state that a browser stores for a person in a class. */
 export interface Membership {
   /** The teacher's public key, from the link. */
   key: string;
@@ -43,16 +43,6 @@ export interface Membership {
   room?: string;
   /** True from joining until the student has entered a name, or has chosen to keep the generated one. */
   unnamed?: boolean;
-  /** The student's number among the users of this browser: see enrollment.ts. */
-  user?: number;
-  /** The name of the browser's last user, until whoever has arrived says who they are. */
-  previous?: string;
-  /** Until then, the private key in the link with which they have arrived, if it is not `secret`. */
-  linked?: string;
   /** The latest quiz result that the teacher has confirmed. */
   delivered?: string;
-  /** The earlier students at this computer whose latest work the teacher may lack: see unsent.ts. */
-  unsent?: Earlier[];
 }
-
-export type Earlier = Pick<Membership, "secret" | "facts" | "papers">;

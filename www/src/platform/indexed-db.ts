@@ -50,6 +50,13 @@ export class Database {
     }).finally(() => running.delete(transaction));
   }
 
+  /** Returns the result of one request. */
+  async read<T>(ask: (store: IDBObjectStore) => IDBRequest): Promise<T> {
+    let request: IDBRequest | undefined;
+    await this.run("readonly", (store) => (request = ask(store)));
+    return request!.result as T;
+  }
+
   #open(): Promise<IDBDatabase> {
     return new Promise((resolve, reject) => {
       const request = indexedDB.open(this.name, 1);

@@ -3,7 +3,7 @@
 // Values that could not be stored are kept here for the lifetime of the page.
 const fallback = new Map<string, string>();
 
-/** Returns the key that says where a value lies, once it has moved. */
+/** Earlier releases moved some values to other keys. This returns the key that says where such a value lies. */
 const pointerTo = (name: string): string => `${name}.key`;
 const keyOf = (name: string): string => localStorage.getItem(pointerTo(name)) ?? name;
 
@@ -26,26 +26,38 @@ export function rememberedAs<T extends object>(name: string, otherwise: T): T {
   }
 }
 
-/** Stores a value in localStorage. */
-export function remember(name: string, value: string): void {
+/** Returns the keys in localStorage that begin with a prefix. */
+export function storedKeys(prefix = ""): string[] {
   try {
-    setItem(keyOf(name), value);
-    fallback.delete(name);
+    return Object.keys(localStorage).filter((key) => key.startsWith(prefix));
   } catch {
-    fallback.set(name, value);
+    return []; // storage is forbidden
   }
 }
 
-/** The name of the lab's spare copy of the work, which is emptied when any other value needs its space. */
+/** Stores a value in localStorage. Returns false if only this page has it. */
+export function remember(name: string, value: string): boolean {
+  try {
+    setItem(keyOf(name), value);
+    fallback.delete(name);
+    return true;
+  } catch {
+    fallback.set(name, value);
+    return false;
+  }
+}
+
+/** How the keys of the lab's spare copies of the work end. They are emptied when any other value needs their space. */
 export const spareCopyKey = "tabraft.spare-copy";
 
 function setItem(name: string, value: string): void {
   try {
     localStorage.setItem(name, value);
   } catch (error) {
-    if (!localStorage.getItem(spareCopyKey)) throw error;
-    localStorage.setItem(spareCopyKey, "");
-    localStorage.setItem(name, value);
+    const copy = storedKeys().find((key) => key.endsWith(spareCopyKey) && localStorage.getItem(key));
+    if (!copy) throw error;
+    localStorage.setItem(copy, "");
+    setItem(name, value);
   }
 }
 
@@ -56,24 +68,6 @@ export function forget(name: string): void {
     localStorage.removeItem(keyOf(name));
   } catch {
     // Storage is unavailable, so it has no such value.
-  }
-}
-
-/**
- * Moves a value, or its absence, to a new key. A busy tab learns late of another tab's writes, and until then it writes
- * what follows from its old copies. Those writes go to the old key, which nobody reads any more. Call it
- * after the change that they must not undo, because a tab may learn of the move before a later change.
- */
-export function fenceOffLateWrites(name: string): void {
-  try {
-    const oldKey = keyOf(name);
-    const newKey = `${name}.${crypto.getRandomValues(new Uint32Array(1))[0]}`;
-    const value = localStorage.getItem(oldKey);
-    if (value !== null) setItem(newKey, value);
-    setItem(pointerTo(name), newKey);
-    localStorage.removeItem(oldKey);
-  } catch {
-    // Storage is unavailable, or has no space for a copy. The value stays where it is.
   }
 }
 

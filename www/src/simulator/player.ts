@@ -3,7 +3,7 @@
 // happened.
 
 import { linkFields } from "../ui/link";
-import { freshStart } from "../ui/progress";
+import { personal } from "../membership/person";
 import { rememberedInTab, rememberInTab } from "../platform/web-storage";
 import { momentOf, placeAt, type Moment, type Timeline, type TimelineEvent } from "../pictures/timeline";
 import type { Opened, Playhead, Snapshot, Stage } from "./stage";
@@ -36,10 +36,8 @@ interface SavedSession {
   /** Older versions saved the output of Stage.link instead of a snapshot. */
   link?: string;
   playing: boolean;
-  /** The latest fresh start before the page loaded. After another one, the session is the previous student's. */
-  after?: number;
 }
-const sessionKey = "tabraft/story";
+const sessionKey = personal("tabraft/story");
 
 export class Player {
   #watchers: ((scene: Scene) => void)[] = [];
@@ -49,7 +47,6 @@ export class Player {
   #playing = false;
   #animation: { from: number; to: number; began: number } | undefined;
   #frame = 0;
-  #loadedAfter = freshStart().at;
   /** The last error, until it is shown. */
   trouble = "";
   #reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
@@ -78,7 +75,7 @@ export class Player {
    */
   async open(hash: string, kept?: (lesson: number) => string | undefined): Promise<Opened> {
     const saved = JSON.parse(rememberedInTab()[sessionKey] ?? "null") as SavedSession | null;
-    const left = saved?.hash === hash && (saved.after ?? 0) === this.#loadedAfter ? saved : undefined;
+    const left = saved?.hash === hash ? saved : undefined;
     const session = (lesson: number) => left?.link ?? (linkFields(hash).has("s") ? undefined : kept?.(lesson));
     const opened = await this.stage.open(hash, session, left?.snapshot).catch(async (error: Error) => {
       const first = await this.stage.open("");
@@ -96,7 +93,7 @@ export class Player {
     if (!document.hidden || !opened) return rememberInTab(sessionKey, "");
     // The URL may already name something else. A lesson has several URLs, so its snapshot identifies it.
     const hash = opened.lesson ? location.hash : opened.hash.replace(/^#?/, "#");
-    const session: SavedSession = { hash, playing, snapshot: this.stage.snapshot(), after: this.#loadedAfter };
+    const session: SavedSession = { hash, playing, snapshot: this.stage.snapshot() };
     rememberInTab(sessionKey, JSON.stringify(session));
   }
 

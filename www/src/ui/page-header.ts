@@ -8,7 +8,7 @@
 //
 // On a phone only the primary action is visible, and the others are in a menu.
 
-import { loadClassScript } from "../membership/entry";
+import { followPeople, headerShown } from "../membership/entry";
 import { button, h, set } from "./dom";
 import { onShortcut } from "./shortcuts";
 import { applyLargeText, toggleLargeText } from "./large-text";
@@ -71,7 +71,8 @@ export class PageHeader extends HTMLElement {
     );
     this.#labelThemeButton();
     // Whoever types a code at /join/ may be another student, so that page does not follow the browser's last class.
-    if (here !== "class" && here !== "join") loadClassScript();
+    if (here !== "class" && here !== "join") followPeople();
+    dispatchEvent(new Event(headerShown));
     onShortcut((event) => {
       const target = event.composedPath()[0] as HTMLElement; // event.target would hide the editor's shadow DOM
       if (

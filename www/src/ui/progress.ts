@@ -1,7 +1,8 @@
-// The user's progress: lessons, gaps, tests, bugs found, and whether their own Raft has run in tabs. It is kept in
+// A person's progress: lessons, gaps, tests, bugs found, and whether their own Raft has run in tabs. It is kept in
 // localStorage, shown in "My progress", and reported to the teacher in a class.
 
-import { fenceOffLateWrites, forget, remember, remembered, rememberedAs } from "../platform/web-storage";
+import { keep, pagePerson, perClass, personal } from "../membership/person";
+import { remembered, rememberedAs } from "../platform/web-storage";
 
 /** The lessons' permanent ids by title, in lesson order (raft/stage/lessons). An id is not a lesson's position. */
 export const lessonIds = {
@@ -48,7 +49,7 @@ export function gapOfLesson(lesson: number, from = 0): number {
   return lessonOfGap[from - 1] === lesson ? from : lessonOfGap.indexOf(lesson) + 1;
 }
 
-/** The localStorage keys. Users have data under them, so they must not change. */
+/** The personal localStorage keys. Users have data under them, so they must not change. */
 const keys = {
   lessons: "tabraft.learn",
   bugs: "tabraft.bugs",
@@ -58,8 +59,6 @@ const keys = {
   failure: "tabraft.failure",
   code: "tabraft.code",
 };
-/** The localStorage key of the latest FreshStart. */
-const freshStartKey = "tabraft.afresh";
 
 /** The window event that this page dispatches when it records progress. Other tabs get a "storage" event instead. */
 export const noted = "tabraft-noted";
@@ -99,8 +98,6 @@ export interface Failure {
 export interface LessonProgress {
   guess?: number;
   done?: boolean;
-  /** How often the lesson was completed again, which on a shared computer may have been by somebody else. */
-  repeats?: number;
   story?: string | undefined;
 }
 
@@ -119,34 +116,46 @@ export interface Progress extends LabProgress {
 
 /** Records progress in the lab. Absent fields are unchanged. */
 export function noteLab(change: Partial<LabProgress> & ServiceGaps): void {
-  note(keys.lab, { ...rememberedAs<Partial<LabProgress>>(keys.lab, {}), ...change });
+  note(personal(keys.lab), { ...rememberedAs(personal(keys.lab), {}), ...change });
 }
 
 /** The number of solved gaps in the database or in the sharded service, and their total. */
 type ServiceGaps = Partial<Record<"serviceGaps" | "shardsGaps", { done: number; of: number }>>;
 
 export function serviceGaps(): ServiceGaps {
-  return rememberedAs<ServiceGaps>(keys.lab, {});
+  return rememberedAs<ServiceGaps>(personal(keys.lab), {});
 }
 
-/** Records a checksum of what the user has written in the lab, or 0 if that is nothing. */
-export function noteCodeChecksum(checksum: number): void {
-  if (checksum !== codeChecksum()) remember(keys.code, String(checksum));
+/** Records that the user has written or opened code in the lab. */
+export function noteCode(): void {
+  keep(personal(keys.code), "1");
 }
 
-export function codeChecksum(): number {
-  return Number(remembered(keys.code)) || 0;
+export function hasWorkedInLab(id = pagePerson()): boolean {
+  const { gaps, laterGaps, tests } = progress(id);
+  return Boolean(Number(remembered(personal(keys.code, id)))) || gaps.length + laterGaps.length + tests > 0;
+}
+
+/** Reports whether a person has done anything that a teacher would see, or that others should not. */
+export function hasWork(id: string): boolean {
+  const { lessons: finished, guesses, bugs } = progress(id);
+  return finished.length + Object.keys(guesses).length + bugs.length > 0 || hasWorkedInLab(id);
+}
+
+/** Records that the user has solved a puzzle. */
+export function noteBug(number: number): void {
+  note(personal(keys.bugs), [...new Set([...progress().bugs, number])]);
 }
 
 /** Records progress in a lesson. Absent fields are unchanged. */
 export function noteLesson(number: number, change: LessonProgress): void {
   const all = lessonProgress();
-  note(keys.lessons, { ...all, [number]: { ...all[number], ...change } });
+  note(personal(keys.lessons), { ...all, [number]: { ...all[number], ...change } });
 }
 
 /** Records where the user is working: see Progress.work. */
 export function noteWork(work: string): void {
-  if (remembered(keys.place) !== work) note(keys.place, work);
+  if (remembered(personal(keys.place)) !== work) note(personal(keys.place), work);
 }
 
 /** A Failure's explanation is cut to this many characters, so that it fits into a class's message. */
@@ -156,86 +165,37 @@ const maxExplanation = 300;
 export function noteFailure(failure: Failure | undefined): void {
   const shorten = (text: string) => (text.length > maxExplanation ? `${text.slice(0, maxExplanation)}…` : text);
   const text = failure ? JSON.stringify({ ...failure, why: shorten(failure.why) }) : "";
-  if ((remembered(keys.failure) ?? "") !== text) note(keys.failure, text);
+  if ((remembered(personal(keys.failure)) ?? "") !== text) note(personal(keys.failure), text);
 }
 
 /** Records the current result of the class's quiz. */
 export function noteQuizResult(result: string): void {
-  note(keys.quizResult, result);
-}
-
-export function forgetQuizResult(): void {
-  forget(keys.quizResult);
-  fenceOffLateWrites(keys.quizResult);
-}
-
-/** Forgets the guesses. Unlike progress, they never pass to the next student at a computer. */
-export function forgetGuesses(): void {
-  const lessons = Object.entries(lessonProgress()).map(([number, its]) => [number, { ...its, guess: undefined }]);
-  replaceLessons(Object.fromEntries(lessons) as Record<number, LessonProgress>);
-  fenceOffLateWrites(keys.lessons);
-}
-
-export function replaceLessons(lessons: Record<number, LessonProgress>): void {
-  remember(keys.lessons, JSON.stringify(lessons));
-}
-
-/** A new student's start at a computer that somebody else has used. */
-export interface FreshStart {
-  /** In milliseconds since 1970, or 0 if there was none. */
-  at: number;
-  /** The student whose code the lab has yet to set aside, or "". */
-  codeOf: string;
-}
-
-export function freshStart(): FreshStart {
-  return { at: 0, codeOf: "", ...rememberedAs(freshStartKey, {}) };
-}
-
-/** Forgets the progress of a previous student. `codeOf` is as for dropProgress. */
-export function startAfresh(codeOf: string): void {
-  for (const key of [keys.bugs, keys.place, keys.quizResult]) forget(key);
-  dropProgress({}, codeOf);
-}
-
-/**
- * Goes back to some progress in the lessons. The lab's progress is forgotten too, unless `codeOf`, the author of its
- * code, is "". Only the lab can replace the code, which it does when it next runs.
- */
-export function dropProgress(lessons: Record<number, LessonProgress>, codeOf: string): void {
-  remember(freshStartKey, JSON.stringify({ at: Date.now(), codeOf: freshStart().codeOf || codeOf }));
-  replaceLessons(lessons);
-  if (codeOf) for (const key of [keys.lab, keys.failure, keys.code]) forget(key);
-  Object.values(keys).forEach(fenceOffLateWrites);
-}
-
-export function noteCodeSetAside(): void {
-  remember(freshStartKey, JSON.stringify({ ...freshStart(), codeOf: "" }));
+  note(perClass(keys.quizResult), result);
 }
 
 function note(key: string, value: object | string): void {
-  remember(key, typeof value === "string" ? value : JSON.stringify(value));
+  keep(key, typeof value === "string" ? value : JSON.stringify(value));
   window.dispatchEvent(new Event(noted));
 }
 
 /** Returns the progress in each lesson, by id. */
-export function lessonProgress(): Record<number, LessonProgress> {
-  return rememberedAs(keys.lessons, {});
+export function lessonProgress(id = pagePerson()): Record<number, LessonProgress> {
+  return rememberedAs(personal(keys.lessons, id), {});
 }
 
-/** Returns all progress stored in this browser. */
-export function progress(): Progress {
-  const lab = rememberedAs<Partial<LabProgress>>(keys.lab, {}),
-    lessons = Object.entries(lessonProgress());
+/** Returns all of a person's progress. */
+export function progress(id = pagePerson()): Progress {
+  const lab = rememberedAs<Partial<LabProgress>>(personal(keys.lab, id), {}),
+    lessons = Object.entries(lessonProgress(id));
   return {
     lessons: lessons.filter(([, its]) => its?.done).map(([number]) => Number(number)),
     guesses: Object.fromEntries(
       lessons.flatMap(([number, its]) => (typeof its?.guess === "number" ? [[number, its.guess]] : [])),
     ),
-    bugs: list(rememberedAs(keys.bugs, [])),
-    work: remembered(keys.place) ?? "",
-    failure: remembered(keys.failure) ?? "",
-    quizResult: remembered(keys.quizResult) ?? "",
+    bugs: list(rememberedAs(personal(keys.bugs, id), [])),
+    work: remembered(personal(keys.place, id)) ?? "",
+    failure: remembered(personal(keys.failure, id)) ?? "",
+    quizResult: remembered(perClass(keys.quizResult, id)) ?? "",
     gaps: list(lab.gaps),
     gapsOf: Number(lab.gapsOf) || 9,
     tests: Number(lab.tests) || 0,
@@ -249,6 +209,11 @@ export function progress(): Progress {
     passed: names(lab.passed),
     broken: names(lab.broken),
   };
+}
+
+/** Returns the number of finished lessons, solved gaps and passed tests. */
+export function countDone({ lessons: finished, gaps, passed }: Progress): number {
+  return finished.length + gaps.length + passed.length;
 }
 
 function list(found: unknown): number[] {

@@ -41,13 +41,8 @@ const page = (id: string, incarnation = "1") => ({ id, incarnation });
 
 /** Returns the storage of a browser that has just joined a class. */
 function storageOf(id: string): MembershipStorage {
-  let text = JSON.stringify(newMembership("k", "s", id));
-  return {
-    read: () => text,
-    write: (next) => {
-      text = next;
-    },
-  };
+  let kept = newMembership("k", "s", id);
+  return { read: () => kept, write: (next) => (kept = next), writeEntered: () => undefined };
 }
 
 /** Returns facts whose timestamps are given in minutes after noon. */
@@ -133,7 +128,7 @@ test("class codes ignore case and punctuation, and malformed codes and keys are 
 
 test("names are normalized, and no real one is refused or replaced", () => {
   assert.equal(normalizeName("  Ann\u202e\n  Lee "), "Ann Lee");
-  assert.equal(normalizeName("😀".repeat(99)), "😀".repeat(30));
+  assert.equal(normalizeName("😀".repeat(999)), "😀".repeat(100));
   const storage = storageOf(ann),
     member = new Member(storage, () => noon);
   assert.equal(member.name, generatedName(ann));

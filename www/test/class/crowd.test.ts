@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import type { Membership } from "../../src/membership/state";
 import type { Progress } from "../../src/ui/progress";
 import { studentsOf } from "../../src/class/model/board";
 import { Member, newMembership, progressValues, type MembershipStorage } from "../../src/class/model/member";
@@ -69,14 +70,13 @@ test("the board converges to one complete row per student, despite faults", () =
     opened = clock();
   const devices: Device[] = Array.from({ length: 250 }, (_, i) => {
     const id = (1 + (i % people)).toString(16).padStart(16, "0");
-    let stored = JSON.stringify(newMembership("k", id, id));
+    let stored = newMembership("k", id, id);
     return {
       id,
       storage: {
         read: () => stored,
-        write: (text) => {
-          stored = text;
-        },
+        write: (next: Membership) => (stored = next),
+        writeEntered: () => undefined,
       },
       done: nothing,
       page: undefined,

@@ -6,12 +6,14 @@ import { test } from "node:test";
 import { countedInstead, hasOtherPaper, hasUnsentAnswers, isOpen, isOver, resultOf } from "../../src/membership/paper";
 import { noteLesson, noteWork } from "../../src/ui/progress";
 import type { Activities } from "../../src/class/teacher/activities";
-import { identify, joinClass } from "../../src/class/student/enrollment";
+import { arrive, newcomer } from "../../src/class/student/enrollment";
+import { hasUnsentWork } from "../../src/class/student/unsent";
 import { maxQuizzes } from "../../src/class/model/facts";
 import { isStuck, statusText } from "../../src/class/model/help";
-import { destinationOf } from "../../src/class/model/member";
+import { destinationOf, isPaused } from "../../src/class/model/member";
 import { protocol } from "../../src/class/model/protocol";
 import { emptyClass, identities, Lecture, OwnTab, type StudentTab, TeacherTab } from "./simulation/lecture";
+import { course } from "./simulation/pages";
 import { addClass, deleteClass, readClass, storedClass, writeClass } from "../../src/class/teacher/storage";
 
 const minute = 60_000;
@@ -406,13 +408,48 @@ test("work that the next student's page delivers does not make its student prese
   teacher.reload();
   await lecture.wait(week);
   const { publicKey, code } = ann.identity.section;
-  ann.run(() => {
-    joinClass(publicKey);
-    identify(code, { isStudent: false, startsAfresh: true });
-  });
+  ann.run(() => arrive({ teacher: publicKey }, { who: newcomer }));
   ann.isOnline = true;
   ann.reload();
   lecture.deliverAll();
   const row = teacher.run(({ room }) => room.people.find(({ name }) => name === "Ann")!);
-  assert.deepEqual([row.lessons, row.here, ann.run(({ member }) => member.membership!.unsent)], [[1], false, []]);
+  assert.deepEqual([row.lessons, row.here, ann.run(() => hasUnsentWork(code, ""))], [[1], false, false]);
+});
+
+test("a pause that is left on ends after an hour, and the next one begins anew", async () => {
+  const { lecture, teacher, ann } = classOf("Ann");
+  const states = () => {
+    lecture.deliverAll();
+    return [
+      teacher.run(({ activities }) => activities.paused),
+      ann.run(({ member }) => isPaused(member.said, Date.now())),
+    ];
+  };
+  for (let round = 0; round < 2; round++) {
+    teacher.run(({ activities }) => activities.togglePause());
+    await lecture.wait(59 * minute);
+    assert.deepEqual(states(), [true, true]);
+    await lecture.wait(2 * minute);
+    assert.deepEqual(states(), [false, false]);
+  }
+});
+
+test("a name of 100 characters reaches the board and its file whole, and a longer one is refused", () => {
+  const name = "𠮷".repeat(100);
+  const { teacher, ann } = classOf(name, name);
+  teacher.reload();
+  assert.deepEqual(teacher.marks, [`${name}:`, `${name} 2:`]);
+  const refusal = ann.run(({ member }) => member.rename(`${name}x`));
+  assert.deepEqual([refusal, ann.run(({ member }) => member.name)], ["Shorten the name to 100 characters.", name]);
+});
+
+test("a row from a computer whose clock was ahead does not say for how long its student is away", async () => {
+  const { teacher } = classOf();
+  const tomorrow = teacher.run(() => Date.now()) + 24 * 60 * minute;
+  const people = { "000000000000000a": { name: [tomorrow, "Wei"], ".seen": [tomorrow, "gone"] } } as const;
+  teacher.openFile(writeClass({ ...emptyClass, people }));
+  assert.equal(
+    teacher.run(({ room }) => statusText(room.people[0]!, course, Date.now())),
+    "Away",
+  );
 });

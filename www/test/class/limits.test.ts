@@ -62,8 +62,11 @@ function finishedClass(students: number, quizzes: number): StoredClass {
 test("a full class tells the student and the teacher, until the teacher merges or removes a row", () => {
   const roster = new Roster(classOf(maxStudents, () => lesson));
   const join = (n: number) => {
-    const stored = JSON.stringify(newMembership("k", "s", idOf(n)));
-    const member = new Member({ read: () => stored, write: () => undefined }, () => noon);
+    const stored = newMembership("k", "s", idOf(n));
+    const member = new Member(
+      { read: () => stored, write: () => undefined, writeEntered: () => undefined },
+      () => noon,
+    );
     member.receive(roster.receive(page(n), { told: lesson }, noon));
     return [member.refusal, roster.isRefusing];
   };

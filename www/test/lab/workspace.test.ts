@@ -7,9 +7,21 @@ import { Navigation } from "../../src/lab/gaps/navigation";
 import type { Notice } from "../../src/lab/workspace/notices";
 import { repeats, type Store } from "../../src/lab/workspace/work-store";
 import type { GivenFiles, Workspace } from "../../src/lab/workspace/workspace";
-import { startAfresh } from "../../src/ui/progress";
-import { Browser, later, now, Page, runUntil, startBrowsers, storeInMemory } from "../class/simulation/browsers";
-import { fileName, lab, newWorkspace } from "../class/simulation/small-lab";
+import { recordProgress } from "../../src/lab/gaps/progress";
+import { choose, keepRecord } from "../../src/membership/person";
+import { progress } from "../../src/ui/progress";
+import {
+  Browser,
+  inPage,
+  later,
+  newStorage,
+  now,
+  Page,
+  runUntil,
+  startBrowsers,
+  storeInMemory,
+} from "../class/simulation/browsers";
+import { fileName, lab, newWorkspace, sourceOf } from "../class/simulation/small-lab";
 
 const transactionTime = 20;
 const wait = (ms = 2000) => runUntil(now + ms);
@@ -28,7 +40,7 @@ const store: Store = {
   update: (change) => slowly(() => storeInMemory.update(change)),
   addVersion: async (version) => {
     if (isFull) throw new Error("full");
-    const [last] = browser.versions;
+    const [last] = browser.database().versions;
     if (!last || !repeats(version, last)) await storeInMemory.addVersion(version);
   },
 };
@@ -43,13 +55,13 @@ const [databaseFile, shardsFile] = ["kvraft/client.go", "shardkv1/client.go"];
 class Tab {
   page!: Page;
   workspace!: Workspace;
-  #session = new Browser().sessionStorage;
+  #session = newStorage();
 
   constructor(readonly ownStore = store) {}
 
   /** Loads a page, in place of any that the tab has had. `opened` runs as soon as the work is shown. */
   async load(opened?: (workspace: Workspace) => void): Promise<this> {
-    this.page = new Page(Object.assign(browser, { sessionStorage: this.#session }));
+    this.page = new Page(browser, this.#session);
     await this.do(async () => {
       this.workspace = newWorkspace(this.ownStore, services);
       await this.workspace.open();
@@ -60,7 +72,6 @@ class Tab {
 
   /** Runs a function in the page, and lets some time pass. */
   do(action: (workspace: Workspace) => unknown, ms?: number): Promise<void> {
-    Object.assign(browser, { sessionStorage: this.#session });
     later(this.page, 0, () => action(this.workspace));
     return wait(ms);
   }
@@ -168,7 +179,9 @@ test("opening a service that an older page has set aside restores its files, and
   await tab.write(fileName, "current");
   await tab.close();
   const why = "before shards, with 5 gaps";
-  browser.versions.push({ at: 1, why, archive: `-- ${fileName} --\nolder\n-- ${databaseFile} --\nsolved\n` });
+  browser
+    .database()
+    .versions.push({ at: 1, why, archive: `-- ${fileName} --\nolder\n-- ${databaseFile} --\nsolved\n` });
   await tab.load();
   await tab.do((workspace) => new Navigation(workspace).openService("kvraft"));
   assert.deepEqual([tab.read(), tab.read(databaseFile)], ["current", "solved"]);
@@ -201,42 +214,128 @@ test("a notice that only confirms an action disappears", async () => {
   assert.equal(tab.workspace.notices.current, undefined);
 });
 
-test("a fresh start in another tab moves the code into a version", async () => {
-  const tab = await new Tab().load();
-  await tab.write(fileName, "by Mia");
-  await tab.do(() => (startAfresh("Mia"), tab.page.dispatchEvent(new Event("storage"))));
+/** Returns the lab of a student of a class, which records her progress. */
+async function studentsTab(tab = new Tab()): Promise<Tab> {
+  inPage(new Page(browser), () => keepRecord({ id: "", code: "CODE", usedAt: 0 }));
+  await tab.load(({ model }) => recordProgress(model));
+  await tab.do(({ model }) => model.warmUp(), 20_000);
+  return tab;
+}
+
+const solving = (...answers: ("open" | "right")[]) => ({ files: [{ name: fileName, text: sourceOf(answers) }] });
+const solved = solving("right", "right", "open");
+
+/** Checks the gaps, and returns all that have ever been recorded as solved in a tab's person's progress. */
+async function creditedGaps(tab: Tab): Promise<number[]> {
+  await tab.do(({ model }) => model.gaps.check(), 20_000);
+  return [...new Set([...everCredited, ...inPage(tab.page, () => progress().gaps)])];
+}
+
+let everCredited: number[] = [];
+function watchCredit(...tabs: Tab[]): void {
+  everCredited = [];
+  for (const { page } of tabs) page.addEventListener("tabraft-noted", () => everCredited.push(...progress().gaps));
+}
+
+const ways: Record<string, (workspace: Workspace) => Promise<unknown>> = {
+  "a link": (workspace) => workspace.openLink(solved),
+  "a file": (workspace) => workspace.replaceRaft({ ...solved, outside: [""] }, "before a file", ""),
+};
+for (const [way, open] of Object.entries(ways)) {
+  test(`code from ${way} earns no credit after an edit, a reload or in another tab, until it is claimed`, async () => {
+    const [tab, beside] = [await studentsTab(), await studentsTab()];
+    watchCredit(tab, beside);
+    await tab.do(open);
+    await tab.write("notes.go", "an edit");
+    await beside.do((workspace) => workspace.persist());
+    assert.deepEqual([await creditedGaps(tab), await creditedGaps(beside)], [[], []]);
+    await tab.close();
+    await studentsTab(tab);
+    assert.deepEqual(await creditedGaps(tab), []);
+    await tab.press(tab.workspace.notices.link, "This is my work");
+    await beside.do((workspace) => workspace.persist(true));
+    assert.deepEqual([await creditedGaps(tab), beside.workspace.notices.link], [[1, 2], undefined]);
+  });
+
+  test(`after ${way}, one button brings back the student's own code, and the other code stays marked`, async () => {
+    const tab = await studentsTab();
+    watchCredit(tab);
+    await tab.write(fileName, sourceOf(["right", "open", "open"]).trim());
+    await tab.do(open);
+    assert.ok(!(await creditedGaps(tab)).includes(2));
+    await tab.press(tab.workspace.notices.link, "Back to my code");
+    assert.deepEqual([await creditedGaps(tab), tab.workspace.notices.link], [[1], undefined]);
+    await tab.do((workspace) => workspace.restore(workspace.versions[0]!));
+    assert.deepEqual([tab.read(), await creditedGaps(tab)], [solved.files[0]!.text.trim(), [1]]);
+  });
+}
+
+test("a student who had written nothing gets the starter code back after a link", async () => {
+  const tab = await studentsTab();
+  await tab.do((workspace) => workspace.openLink(solved));
+  await tab.press(tab.workspace.notices.link, "Back to my code");
   assert.deepEqual(tab.workspace.model.files.list, lab.starts[0]!.files);
-  assert.match(tab.workspace.versions[0]!.archive, /by Mia/);
 });
 
-test("a lab that opens while another tab starts afresh has none of the old code, and stays at its gap", async () => {
-  for (let lead = 0; lead < 8 * transactionTime; lead += transactionTime / 4) {
-    browser = new Browser();
-    const other = await new Tab().load();
-    await other.write(fileName, "by Mia");
-    await other.do(() => (startAfresh("Mia"), other.page.dispatchEvent(new Event("storage"))), lead);
-    let firstShown: unknown;
-    const tab = await new Tab().load(({ model }) => {
-      firstShown = model.files.list;
-      model.gaps.go(3);
-    });
-    for (const told of [other, tab]) await told.do((workspace) => workspace.persist());
-    const gap = tab.workspace.model.gaps.current()?.number;
-    assert.deepEqual([firstShown, gap], [lab.starts[0]!.files, 3], `${lead} ms later`);
+test("a visitor who is in no class gets no question about a link's code", async () => {
+  const tab = await new Tab().load(({ model }) => recordProgress(model));
+  watchCredit(tab);
+  await tab.do((workspace) => workspace.openLink(solved), 20_000);
+  assert.deepEqual([await creditedGaps(tab), tab.workspace.notices.link], [[1, 2], undefined]);
+});
+
+test("an edit is stored after one transaction, also without pagehide, and only one save is in flight", async () => {
+  let [running, most] = [0, 0];
+  const update: Store["update"] = (change) => {
+    most = Math.max(most, ++running);
+    return store.update(change).finally(() => running--);
+  };
+  const tab = await new Tab({ ...store, update }).load();
+  const stored = () => browser.database().work?.files[0]?.text;
+  await tab.write(fileName, "first", transactionTime);
+  assert.equal(stored(), "first\n");
+  for (let key = 0; key < 50; key++) await tab.write(fileName, `key ${key}`, 1);
+  await wait(2 * transactionTime);
+  assert.deepEqual([stored(), most], ["key 49\n", 1]);
+});
+
+test("a tab that left with an unsaved edit takes back nothing after any number of other pages", async () => {
+  const leaving = await new Tab().load();
+  await leaving.write(fileName, "last edit", 0);
+  await leaving.close();
+  for (let load = 1; load <= 40; load++) {
+    const tab = await new Tab().load();
+    await tab.write(fileName, `edit ${load}`);
+    await tab.close();
   }
+  await leaving.load();
+  assert.deepEqual([leaving.read(), browser.database().versions], ["edit 40", []]);
 });
 
-test("a tab that is slow to start afresh leaves alone what the new student has written in another one", async () => {
-  let delay = 0;
-  const versions = () => new Promise((done) => setTimeout(done, delay)).then(store.versions);
-  const slow = await new Tab({ ...store, versions }).load();
-  await slow.write(fileName, "by Mia");
-  delay = 8000;
-  await slow.do(() => (startAfresh("Mia"), slow.page.dispatchEvent(new Event("storage"))));
+test("without a database, the edits outlast any number of reloads in one copy", async () => {
+  const fail = () => Promise.reject(new Error("no database"));
+  const tab = new Tab({ read: fail, update: fail, versions: fail, addVersion: fail });
+  for (const text of ["first", "second", "third"]) {
+    await (await tab.load()).write(`${text}.go`, text);
+    await tab.close();
+  }
+  assert.equal(Object.keys(browser.localStorage).filter((key) => key.includes("unsaved")).length, 1);
+  const next = await new Tab().load();
+  assert.deepEqual([next.read("first.go"), next.read("third.go")], ["first", "third"]);
+});
+
+test("what an earlier release has left in a tab's sessionStorage is stored, and only for the first person", async () => {
   const tab = await new Tab().load();
-  await tab.write(fileName, "by Ben", 2 * delay);
-  for (const told of [slow, tab]) await told.do((workspace) => workspace.persist());
-  assert.deepEqual([tab.read(), slow.read()], ["by Ben", "by Ben"]);
+  await tab.close();
+  const work = { files: linkTo("stashed").files, open: fileName, results: [] };
+  const known = { page: browser.database().work!.page, text: "" };
+  tab.page.sessionStorage.setItem("tabraft-work", JSON.stringify({ work, known }));
+  for (const id of ["bob", ""]) {
+    inPage(new Page(browser), () => choose(id));
+    await tab.load();
+    assert.equal(tab.read() === "stashed", id === "");
+    await tab.close();
+  }
 });
 
 test("a tab that left with an unsaved edit takes back nothing after a long sitting in another tab", async () => {
@@ -246,11 +345,11 @@ test("a tab that left with an unsaved edit takes back nothing after a long sitti
   await beside.do((workspace) => workspace.followStorage());
   for (let edit = 1; edit <= 100; edit++) await beside.write(fileName, `edit ${edit}`);
   await leaving.load();
-  assert.deepEqual([leaving.read(), browser.versions], ["edit 100", []]);
+  assert.deepEqual([leaving.read(), browser.database().versions], ["edit 100", []]);
 });
 
-// A save begins 500 ms after an edit, so these pauses end before it, during its transaction, and after it.
-for (const pause of [0, 150, 510, 900]) {
+// These pauses end before the save, during its transaction, and after it.
+for (const pause of [0, transactionTime / 2, 150]) {
   for (const other of ["no other tab", "a tab that is told", "a frozen tab"]) {
     test(`an edit ${pause} ms before its tab closes is kept, beside ${other}`, async () => {
       const beside = other === "no other tab" ? undefined : await new Tab().load();
@@ -264,7 +363,7 @@ for (const pause of [0, 150, 510, 900]) {
       await beside?.close();
       const next = await new Tab().load();
       assert.deepEqual([next.read(), next.read("notes.go")], ["last edit", beside && "later edit"]);
-      assert.deepEqual(browser.versions, []);
+      assert.deepEqual(browser.database().versions, []);
       assert.doesNotMatch(Object.keys(browser.localStorage).join(), /unsaved/);
     });
   }
@@ -275,7 +374,7 @@ test("if another tab has changed the same file, a closed tab's edit and that cha
   await closing.write(fileName, "last edit", 0);
   await beside.write(fileName, "other edit", 0);
   await closing.close();
-  await wait();
+  await beside.do((workspace) => workspace.followStorage());
   const kept = [beside.read(), ...beside.workspace.versions.map(({ archive }) => archive)].join();
   assert.ok(kept.includes("last edit") && kept.includes("other edit"), kept);
   assert.match(beside.workspace.notices.current!.words, /Two tabs changed raft.go/);
@@ -289,21 +388,29 @@ test("a closed tab that is reopened does not take back what was written after it
   assert.equal(beside.read(), "last edit");
   await beside.write(fileName, "last edit, continued");
   await closing.load();
-  assert.deepEqual([closing.read(), browser.versions], ["last edit, continued", []]);
+  assert.deepEqual([closing.read(), browser.database().versions], ["last edit, continued", []]);
 });
 
-test("the last edit of a student who has left goes into the version, and not to the next student", async () => {
-  const closing = await new Tab().load();
-  await closing.write(fileName, "by Mia", 0);
-  await closing.do(() => (closing.page.close(), startAfresh("Mia")));
-  const { workspace } = await new Tab().load();
-  assert.deepEqual(workspace.model.files.list, lab.starts[0]!.files);
-  assert.match(workspace.versions[0]!.archive, /by Mia/);
-});
+for (const [first, next] of [
+  ["", "bob"],
+  ["ann", ""],
+  ["ann", "ann2"],
+] as const) {
+  test(`the last edit of the person "${first}" waits for her, while "${next}" uses the same tab`, async () => {
+    const tab = new Tab();
+    const load = (id: string) => (inPage(new Page(browser), () => choose(id)), tab.load());
+    await (await load(first)).write(fileName, "by Ann", 0);
+    await tab.close();
+    await load(next);
+    assert.deepEqual([tab.workspace.model.files.list, tab.workspace.versions], [lab.starts[0]!.files, []]);
+    await tab.close();
+    assert.equal((await load(first)).read(), "by Ann");
+  });
+}
 
 test("a damaged copy of a closed tab's edits stops no save", async () => {
   browser.localStorage.setItem("tabraft.unsaved.1", JSON.stringify({ work: {}, known: { left: {} } }));
   const tab = await new Tab().load();
   await tab.write(fileName, "mine");
-  assert.deepEqual([browser.work?.files[0]?.text, tab.workspace.notices.current], ["mine\n", undefined]);
+  assert.deepEqual([browser.database().work?.files[0]?.text, tab.workspace.notices.current], ["mine\n", undefined]);
 });

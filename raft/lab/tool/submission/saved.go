@@ -22,7 +22,7 @@ import (
 	"tabraft/raft/input/textfile"
 )
 
-// The lab's page saves a Raft in txtar form (www/src/lab/workspace/work.ts):
+// The lab's page saves a Raft in txtar form (www/src/coursework/archive.ts):
 //
 //	-- raft.go --
 //	package raft

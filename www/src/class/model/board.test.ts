@@ -126,8 +126,9 @@ test("a student is stuck after five minutes on unfinished work, or fifteen in a 
   assert.equal(lines().at(-1), "Part B · stuck for 15 min");
 });
 
-test("neither a pause nor the week between two classes counts as being stuck", () => {
+test("neither a pause nor the week between two classes counts as being stuck", (t) => {
   const { lines, wait, leave, roster, clock, activities } = classOf({ Ann: { place: "gap 1" } });
+  t.mock.method(Date, "now", () => clock.now);
   activities.togglePause();
   wait(10);
   assert.equal(lines()[1], "Gap 1");
@@ -308,10 +309,12 @@ const newActivities: Record<string, (activities: Activities) => unknown> = {
   quiz: (activities) => activities.startQuiz(),
 };
 
-test("a poll, a quiz or sending the class ends a pause", async () => {
+test("a poll, a quiz or sending the class ends a pause", async (t) => {
+  t.mock.method(Date, "now", () => noon);
   for (const [name, start] of Object.entries(newActivities)) {
     const { activities } = classOf({ Ann: { place: "lesson 2" } });
     activities.togglePause();
+    assert.equal(activities.paused, true);
     await start(activities);
     assert.equal(activities.paused, false, name);
   }

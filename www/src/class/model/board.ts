@@ -5,7 +5,7 @@ import type { Failure } from "../../ui/progress";
 import { isInLab } from "./course";
 import { merge, getValue, timeOf } from "./facts";
 import { labeler, nameOf } from "./labels";
-import { destinationOf } from "./member";
+import { destinationOf, pauseEnd } from "./member";
 import { normalizeName } from "./names";
 import type { Mismatch } from "./protocol";
 import { unknownText } from "./question";
@@ -98,7 +98,7 @@ export function studentsOf(
   const destination = destinationOf(said, now);
   const isClassInLab = destination ? isInLab(destination) : isMostlyInLab(all.map(({ student }) => student));
   // Nobody can make progress during a pause, and a phone may have waited for the latest command.
-  const resumed = getValue(said, "pause") === "on" ? now : timeOf(said["pause"], now);
+  const resumed = Math.min(now, pauseEnd(said, now));
   const sent = timeOf(said["go"], now);
   const quiz = readQuiz(getValue(said, "exam"));
   const recentQuiz = quiz && now < quiz.ends + quizAftermath ? String(quiz.at) : "";

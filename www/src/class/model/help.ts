@@ -80,7 +80,9 @@ function noProgress(student: Student, course: Course): Failure {
 /** Returns a student's activity, and whether the student has finished it, needs help or is away. */
 export function statusText(student: Student, course: Course, now: number): string {
   const absence = now - student.lastSeen;
-  if (!student.here) return absence < 60_000 ? "Away" : `Away for ${formatDuration(absence)}`;
+  // A fact has a time in 1970 if it was written without the teacher's clock, or by a clock that was ahead.
+  const isKnown = student.lastSeen > absence;
+  if (!student.here) return absence < 60_000 || !isKnown ? "Away" : `Away for ${formatDuration(absence)}`;
   if (student.isAtQuiz) return "Quiz";
   if (student.lacksLaptop) return "No laptop";
   if (student.activity === inClassCluster) return "Class cluster";

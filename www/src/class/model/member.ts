@@ -5,7 +5,7 @@ import { linkFields } from "../../ui/link";
 import type { Progress } from "../../ui/progress";
 import { isInLab } from "./course";
 import { merge, put, readFacts, resultPrefix, getValue, select, timeOf } from "./facts";
-import { generatedName, normalizeName } from "./names";
+import { generatedName, normalizeName, refusalOfName } from "./names";
 import { latestQuizOf, resultKeys } from "./marks";
 import { mismatchOf, protocol, type Mismatch } from "./protocol";
 import { isLive, readQuiz } from "../../membership/quiz";
@@ -20,7 +20,7 @@ export interface StudentMessage {
   papers: Facts;
   /** Code cannot be written on the sending page. This is no fact, because it differs between a student's devices. */
   phone?: boolean;
-  /** The student has left the computer, and the next one's page sends this message: see unsent.ts. */
+  /** The student has left the computer, and another one's page sends this message: see unsent.ts. */
   absent?: boolean;
 }
 
@@ -78,7 +78,7 @@ export const teacherKeys = /^(?:go|last|pause|tells|exams?|ask|answer)$/;
  * change. */
 export const inClassCluster = "one Raft";
 
-/** A navigation command holds for this many milliseconds. An activity of the lab can fill a double period. */
+/** A navigation command or a pause holds for this many milliseconds. An activity of the lab can fill a double period. */
 const commandLifetime = 60 * 60_000;
 const labCommandLifetime = 3 * commandLifetime;
 /** How many papers a browser keeps. Each message has all of them. */
@@ -86,10 +86,20 @@ const maxPapers = 8;
 
 /** The storage of a Membership. */
 export interface MembershipStorage {
-  read(): string | null;
-  write(text: string): void;
-  /** Keeps other tabs from undoing the last write, if they have not seen it yet. */
-  fence?(): void;
+  /** Returns undefined once the student has left the class. */
+  read(): Membership | undefined;
+  write(membership: Membership): void;
+  /** Stores facts that the student has typed, so that no other tab's write can undo them. */
+  writeEntered(facts: Facts): void;
+}
+
+/** Returns the time until which the teacher has paused the class. A pause that is left on ends by itself. */
+export function pauseEnd(said: Facts, now: number): number {
+  return timeOf(said["pause"], now) + (getValue(said, "pause") === "on" ? commandLifetime : 0);
+}
+
+export function isPaused(said: Facts, now: number): boolean {
+  return getValue(said, "pause") === "on" && now < pauseEnd(said, now);
 }
 
 /** Returns where the teacher last sent the class, or "" if that was in an earlier session. */
@@ -149,31 +159,16 @@ export class Member {
   /** Why the teacher's latest message leaves the student out, or why this page has refused that message. */
   refusal: "out" | "full" | Mismatch | undefined;
   #boardName = "";
-  /** The key of the student for whom this page was loaded. */
-  readonly #secret: string | undefined;
 
   /** clock returns the time of this computer. */
   constructor(
     private readonly storage: MembershipStorage,
     private readonly clock: () => number,
-  ) {
-    this.#secret = this.#stored?.secret;
-  }
-
-  /** The stored Membership, or undefined once the student has left the class, in this tab or in another. */
-  get membership(): Membership | undefined {
-    const kept = this.#stored;
-    return kept?.secret === this.#secret && !kept?.previous ? kept : undefined;
-  }
+  ) {}
 
   /** It is read from storage on each access, because other tabs also change it. */
-  get #stored(): Membership | undefined {
-    try {
-      const kept = JSON.parse(this.storage.read() ?? "null") as Membership | null;
-      return kept?.key && kept.secret ? kept : undefined;
-    } catch {
-      return undefined;
-    }
+  get membership(): Membership | undefined {
+    return this.storage.read();
   }
 
   get name(): string {
@@ -217,18 +212,20 @@ export class Member {
 
   /** Changes the name. Returns the reason if the name is rejected, or else "". */
   rename(typed: string): string {
-    const name = normalizeName(typed);
-    if (name === "") return "Type a name first.";
+    const refusal = refusalOfName(typed);
+    if (refusal) return refusal;
+    this.setFact("name", normalizeName(typed));
     this.#change((kept) => (kept.unnamed ? { ...kept, unnamed: false } : kept));
-    this.setFact("name", name); // last, so that its fence covers both changes
     return "";
   }
 
   /** Sets a fact that the student has entered. Returns false if the student has left the class. */
   setFact(key: string, value: string): boolean {
-    const isSet = this.#change((kept) => ({ ...kept, facts: put(kept.facts, key, value, this.#now(kept)) }));
-    if (isSet) this.storage.fence?.(); // unlike progress, it would not be recorded again
-    return isSet;
+    return this.#change((kept) => {
+      const facts = put(kept.facts, key, value, this.#now(kept));
+      this.storage.writeEntered({ [key]: facts[key]! });
+      return { ...kept, facts };
+    });
   }
 
   /** Handles a message from the teacher. Returns undefined if it is malformed or refused. */
@@ -266,11 +263,6 @@ export class Member {
     return message;
   }
 
-  /** Records that the teacher has received the work of the earlier student with this key. */
-  forgetUnsent(secret: string): void {
-    this.#change((kept) => ({ ...kept, unsent: kept.unsent?.filter((earlier) => earlier.secret !== secret) ?? [] }));
-  }
-
   /** Returns the destination of a new navigation command. Only one of the browser's tabs gets each command. */
   takeCommand(): string | undefined {
     const [at, where] = this.said["go"] ?? [0, ""],
@@ -294,7 +286,7 @@ export class Member {
     const { membership: kept } = this,
       changed = kept && change(kept);
     if (!changed || changed === kept) return false;
-    this.storage.write(JSON.stringify(changed));
+    this.storage.write(changed);
     return true;
   }
 }

@@ -10,7 +10,8 @@ const animals = (
   "Swan Tiger Turtle Walrus Whale Wolf Wren Zebra"
 ).split(" ");
 
-const maxNameLength = 30;
+/** In characters. A longer name is refused where it is typed, and cut if it arrives in a message. */
+const maxNameLength = 100;
 
 /** Generates a name from a student's id. Each value of `tries` gives a different name. */
 export function generatedName(id: string, tries = 0): string {
@@ -22,6 +23,13 @@ export function generatedName(id: string, tries = 0): string {
 
 /** Matches invisible characters, or a letter with a joiner inside a word, which Persian and Indic names need. */
 const invisibleOrJoined = /([\p{L}\p{M}]\p{Join_Control}(?=\p{L}))|[\p{C}\p{Z}]+/gu;
+
+/** Returns why a typed name cannot be used, or "". */
+export function refusalOfName(typed: string): string {
+  if ([...typed.trim().normalize("NFC")].length > maxNameLength)
+    return `Shorten the name to ${maxNameLength} characters.`;
+  return normalizeName(typed) === "" ? "Type a name first." : "";
+}
 
 /** Normalizes a name for display: one line, of limited length, without invisible characters. */
 export function normalizeName(name: string): string {

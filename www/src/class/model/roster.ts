@@ -159,8 +159,8 @@ export class Roster {
   /** Sets a broadcast key: see teacherKeys in member.ts. */
   broadcast(key: string, what: string, now: number): void {
     if (key === "go") this.#invited.clear();
-    // A repeated navigation command is a new one.
-    const write = key === "go" ? renew : put;
+    // A repeated navigation command or pause is a new one.
+    const write = key === "go" || (key === "pause" && what === "on") ? renew : put;
     this.#merge({ said: write(this.said, key, what, now), people: {} });
   }
 

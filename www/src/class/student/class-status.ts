@@ -1,11 +1,11 @@
-// <class-status> is a student's item in the header: the name, the number of completed steps, and the connection to the
-// teacher. Clicking it opens a card with details. It also shows the dialogs that the teacher's commands open.
+// <class-status> is a student's item in the header: the name, the class, the number of completed steps, and the
+// connection to the teacher. Clicking it opens a card with details. It also shows the dialogs that the teacher's commands open.
 
 import { hasOpenQuiz } from "../../membership/paper";
 import { inDisplayOrder } from "../../ui/choices";
 import { copy } from "../../ui/clipboard";
 import { button, drawOnce, h, say, set } from "../../ui/dom";
-import { progress } from "../../ui/progress";
+import { countDone, progress } from "../../ui/progress";
 import { qrCode } from "../../ui/qr";
 import { at, shareableLinks } from "../../ui/site";
 import { pathOf } from "../model/course";
@@ -45,20 +45,25 @@ const deviceText =
 
 interface StatusOptions {
   id: string;
+  /** The class's code, formatted. */
+  code: string;
   /** The link that joins the class as the same student on another device. */
   link: string;
   /** Returns why the name was refused, or "" if it was accepted. */
   rename(name: string): string;
   setNumber(number: string): void;
   leave(): void;
+  /** The buttons that concern the person, and not the class. */
+  actions: HTMLElement[];
 }
 
 export class ClassStatus extends HTMLElement {
   #name = h("span", { class: "name", translate: "no" });
+  #code = "";
   #count = h("span", { class: "count" });
   #open = button("", () => this.#toggle(this.#card.hidden), { class: "quiet", "aria-expanded": "false" });
-  #field = h("input", { type: "text", maxlength: 30, "aria-label": "Your name in this class", autocomplete: "off" });
-  #number = h("input", { type: "text", maxlength: 30, autocomplete: "off" });
+  #field = h("input", { type: "text", "aria-label": "Your name in this class", autocomplete: "off" });
+  #number = h("input", { type: "text", maxlength: 100, autocomplete: "off" });
   #nameError = h("p", { class: "refused", role: "alert" });
   #connection = h("p", { role: "status" });
   #counts = h("dl");
@@ -77,7 +82,8 @@ export class ClassStatus extends HTMLElement {
   #paused = false;
   #wasPlaying = false;
 
-  begin({ id, link, rename, setNumber, leave }: StatusOptions): void {
+  begin({ id, code, link, rename, setNumber, leave, actions }: StatusOptions): void {
+    this.#code = code;
     let tries = 0;
     const form = h(
       "form",
@@ -98,15 +104,17 @@ export class ClassStatus extends HTMLElement {
       say(this.#nameError, rename(this.#field.value));
     });
     this.#number.addEventListener("input", () => setNumber(this.#number.value));
-    this.#open.append(h("i"), this.#name, " ", this.#count);
+    const who = h("span", { class: "who" }, this.#name, " ", h("span", { class: "code", translate: "no" }, code));
+    this.#open.append(h("i"), who, " ", this.#count);
     this.#card.append(
-      h("strong", {}, "Your name in this class"),
+      h("div", { class: "actions of-person" }, ...actions),
+      h("strong", {}, `Your name in class ${code}`),
       form,
       this.#nameError,
       h("label", {}, "Student number, if your teacher asks for it", this.#number),
       this.#connection,
       this.#counts,
-      h("p", {}, "Only your teacher sees your progress. Other students see your name while the class forms a cluster."),
+      h("p", {}, "Only your teacher sees your progress. Others see your name here, and in a cluster of the class."),
       h(
         "div",
         { class: "actions" },
@@ -132,21 +140,17 @@ export class ClassStatus extends HTMLElement {
     });
   }
 
-  /** Shows that the join link is malformed. */
-  showDamagedLink(): void {
-    this.append(h("p", { class: "refused", role: "alert" }, "The link to the class is damaged. Scan the code again."));
-  }
-
   draw({ name, number, membership: kept }: Member, contact: Connection): void {
-    const { lessons: done, gaps, gapsOf, passed, testsOf } = progress();
+    const now = progress();
+    const { lessons: done, gaps, gapsOf, passed, testsOf } = now;
     say(this.#name, name);
-    const total = done.length + gaps.length + passed.length;
+    const total = countDone(now);
     say(this.#count, contact === "here" ? `${total} ✓` : connectionLabel[contact]);
     set(this, "data-contact", contact);
     this.#toQuiz.hidden = location.href.startsWith(at("lab/exam/")) || !hasOpenQuiz();
     // The label begins with the visible text, which people who use voice control will say.
     const shown = contact === "here" ? `${total} done` : connectionLabel[contact];
-    set(this.#open, "aria-label", `${name}, ${shown}. ${connectionText[contact]}`);
+    set(this.#open, "aria-label", `${name}, ${this.#code}, ${shown}. ${connectionText[contact]}`);
     say(this.#connection, connectionText[contact]);
     if (kept && document.activeElement !== this.#field) this.#field.value = name;
     if (document.activeElement !== this.#number) this.#number.value = number;

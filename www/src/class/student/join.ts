@@ -1,6 +1,7 @@
 // /join/ is for students who cannot scan the QR code. They type the class code, and the teacher's page replies with the
 // public key that the QR code would have contained. A browser that has that key already does not need the teacher.
 
+import { forgetChoice } from "../../membership/person";
 import { toLink } from "../../ui/bytes";
 import { h, say, set } from "../../ui/dom";
 import { PageHeader } from "../../ui/page-header";
@@ -9,7 +10,7 @@ import { applyTheme } from "../../ui/theme";
 import { newIncarnation } from "../net/peer";
 import { codeOf, formatCode, roomOf, readCode } from "../net/crypto";
 import { Signaling } from "../net/signaling";
-import { typeCode } from "./enrollment";
+import { knownTeacher } from "./enrollment";
 
 /** How long to wait for the teacher's page before showing advice, in milliseconds. */
 const replyTimeout = 5000;
@@ -60,7 +61,8 @@ function openClass(key: Uint8Array): void {
 
 /** Opens a class, after requesting the teacher's public key if necessary. */
 function findClass(code: string): void {
-  const known = typeCode(code);
+  forgetChoice(); // whoever types a code may be another student, and may go on without the teacher
+  const known = knownTeacher(code);
   if (known) return openClass(known);
   const { token, teacher } = roomOf(code),
     me = newIncarnation();
@@ -75,7 +77,7 @@ function findClass(code: string): void {
       status,
       `No class with the code ${formatCode(code)} was found. Check the code. ` +
         "If it is correct, you will join as soon as your teacher's page is open. " +
-        "Until then this browser is in no class, and you can claim your work when you join.",
+        "Until then you can work as a guest, and claim that work when you join.",
     );
   }, replyTimeout);
   signaling = new Signaling(

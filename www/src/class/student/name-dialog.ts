@@ -1,9 +1,12 @@
 // Offers a student who has just joined a field for a name. The student may keep the generated one instead.
 
+import { pagePerson, setSoleUser, soleUser } from "../../membership/person";
 import { button, h, onKey, say } from "../../ui/dom";
+import { SoleBox } from "./sole-box";
 
 export class NameDialog {
-  #field = h("input", { type: "text", maxlength: 30, autocomplete: "off", autocapitalize: "words", autofocus: true });
+  #field = h("input", { type: "text", autocomplete: "off", autocapitalize: "words", autofocus: true });
+  #sole = new SoleBox(soleUser() === pagePerson());
   #error = h("p", { class: "refused", role: "alert" });
   #keep = button("", () => this.#choose(this.#generated), { class: "quiet" });
   #element = h("dialog", { class: "class-name", "aria-labelledby": "class-name-title" });
@@ -17,6 +20,7 @@ export class NameDialog {
       h("h2", { id: "class-name-title" }, "Welcome to the class"),
       h("label", {}, "Your name, so that your teacher can help you", this.#field),
       this.#error,
+      this.#sole.element,
       h("div", { class: "actions" }, h("button", { type: "submit", class: "primary" }, "Continue"), this.#keep),
     );
     form.addEventListener("submit", (event) => {
@@ -44,6 +48,7 @@ export class NameDialog {
   }
 
   #choose(name: string): void {
+    setSoleUser(this.#sole.isTicked ? pagePerson() : null);
     say(this.#error, this.rename(name));
   }
 }

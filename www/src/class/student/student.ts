@@ -1,31 +1,35 @@
-// The class script of a student's page, which entry.ts loads. It reports this browser's progress to the teacher, and
-// follows the teacher's commands.
+// The class script of a student's page, which entry.ts loads. It finds out who is at the computer, reports
+// their progress to the teacher, and follows the teacher's commands.
 
 import { toLink } from "../../ui/bytes";
-import { classKey, reloadWithoutFragment } from "../../membership/entry";
+import { awaitsPerson, headerShown, personChosen, reloadForPerson } from "../../membership/entry";
+import { classOf, currentPerson, isChosen, pagePerson, people } from "../../membership/person";
 import type { Client } from "../../client/client";
 import type { EditorElement } from "../../coursework/editor-element";
 import { collectPaper, hasBegunQuiz, hasUnsentAnswers } from "../../membership/paper";
 import { classQuiz, classTime, timeLeft } from "../../membership/quiz";
 import { pack } from "../../simulator/link";
+import { h } from "../../ui/dom";
 import { linkFields } from "../../ui/link";
-import { remembered } from "../../platform/web-storage";
-import { freshStart, noted, noteLesson, noteWork, progress } from "../../ui/progress";
+import { noted, noteLesson, noteWork, progress } from "../../ui/progress";
 import { at, signalAddress } from "../../ui/site";
 import { ClassStatus, type Connection } from "./class-status";
 import { isInLab, pathOf } from "../model/course";
-import { arrivalIn, identify, joinClass, leaveClass, memberOf } from "./enrollment";
+import { leaveClass, type Invitation } from "./enrollment";
+import { memberOf } from "./memberships";
+import { migrate } from "./migrate";
+import { personActions, personItem } from "./person-actions";
 import { getValue } from "../model/facts";
-import { askForIdentity } from "./identity-dialog";
+import { welcome } from "./arrival-dialog";
 import { loadLab } from "./load-lab";
-import { inClassCluster, progressValues } from "../model/member";
+import { inClassCluster, isPaused, progressValues } from "../model/member";
 import { unknownGuess } from "../model/question";
 import { NameDialog } from "./name-dialog";
 import { normalizeName } from "../model/names";
 import { newIncarnation, type Peer } from "../net/peer";
 import { formatCode, idOf, keysOf, Cipher, roomOf, readKey, withSender } from "../net/crypto";
 import { Signaling } from "../net/signaling";
-import { deliverUnsent } from "./unsent";
+import { deliverForOthers } from "./unsent";
 
 /** The maximum length of a compressed run that fits into one message. */
 const maxRunLength = 32_000;
@@ -57,62 +61,52 @@ const isPhone = () => !isLaptop() && document.querySelector<EditorElement>("code
 /** The lab generates a paper about the student's own Raft, and then opens the quiz's page. */
 const quizPath = () => (progress().tests > 0 && isLaptop() && !hasBegunQuiz() ? "lab/#exam" : "lab/exam/");
 
-/** The time of the latest fresh start before this page loaded. */
-const loadedAfter = freshStart().at;
-
 customElements.define("class-status", ClassStatus);
-enter(joinFromLink() ?? "");
+void enter();
 
-/** Connects to the class with a code, unless it is unknown who is at the computer. */
-function enter(code: string): void {
-  const arrival = arrivalIn(code);
-  if (!arrival) return start(code);
-  askForIdentity(arrival, (answer) => {
-    if (answer) identify(code, answer);
-    else if (arrivalIn(code)) leaveClass(code);
-    reloadWithoutFragment();
-  });
-  addEventListener("storage", () => {
-    if (!arrivalIn(code) || remembered(classKey) !== code) followOtherTab();
-  });
+async function enter(): Promise<void> {
+  await migrate().catch(() => undefined); // the lab says why the storage fails
+  const isInvited = linkFields(location.hash).has("class"),
+    invitation = invitationInLink();
+  if (invitation || (awaitsPerson() && !isChosen())) await welcome(invitation);
+  if (isInvited) dropInvitation();
+  if (currentPerson() !== pagePerson()) return reloadForPerson();
+  dispatchEvent(new Event(personChosen));
+  const code = classOf();
+  for (const event of ["storage", "pageshow"])
+    addEventListener(event, () => currentPerson() === pagePerson() && classOf() !== code && location.reload());
+  if (!headerEnd()) await new Promise((resolve) => addEventListener(headerShown, resolve, { once: true }));
+  const damaged = "The link to the class is damaged. Scan the code again.";
+  if (isInvited && !invitation)
+    headerEnd()!.before(h("class-status" as "div", {}, h("p", { class: "refused", role: "alert" }, damaged)));
+  else if (code && isChosen()) start(code);
+  else if (people().length > 0) headerEnd()!.before(personItem(isChosen()));
 }
 
-/** Reloads the page, after another tab has joined or left a class. */
-function followOtherTab(): void {
-  if (freshStart().at === loadedAfter) location.reload();
-  else reloadWithoutFragment();
+function headerEnd(): Element | null {
+  return document.querySelector("tabraft-header > .theme");
 }
 
-/** Joins the class named in the URL, if any. Returns the code of this browser's class. */
-function joinFromLink(): string | undefined {
-  const asked = linkFields(location.hash),
-    teacher = readKey(asked.get("class")),
-    mine = readKey(asked.get("me"));
-  if (asked.has("class")) {
-    const rest = location.hash
-      .slice(1)
-      .split("&")
-      .filter((field) => !/^(?:class|me)=/i.test(field))
-      .join("&");
-    history.replaceState(null, "", `${location.pathname}${location.search}${rest && `#${rest}`}`);
-    if (!teacher) return undefined;
-    joinClass(teacher, mine);
-  }
-  return remembered(classKey) ?? undefined;
+function invitationInLink(): Invitation | undefined {
+  const fields = linkFields(location.hash),
+    teacher = readKey(fields.get("class"));
+  return teacher && { teacher, secret: readKey(fields.get("me")) };
 }
 
+function dropInvitation(): void {
+  const fields = location.hash.slice(1).split("&");
+  const rest = fields.filter((field) => !/^(?:class|me)=/i.test(field)).join("&");
+  history.replaceState(null, "", `${location.pathname}${location.search}${rest && `#${rest}`}`);
+}
+
+/** Connects to the class of the page's person. */
 function start(code: string): void {
-  const status = document.createElement("class-status") as ClassStatus;
-  document.querySelector("tabraft-header > .theme")!.before(status);
   const member = memberOf(code);
-  const { membership: kept } = member,
-    key = readKey(kept?.key),
-    secret = readKey(kept?.secret);
-  if (!key || !secret) {
-    status.showDamagedLink();
-    return;
-  }
-  deliverUnsent(code, key, member);
+  const key = readKey(member.membership?.key),
+    secret = readKey(member.membership?.secret);
+  if (!key || !secret) return headerEnd()!.before(personItem(true));
+  const status = document.createElement("class-status") as ClassStatus;
+  headerEnd()!.before(status);
   const { publicKey } = keysOf(secret),
     id = idOf(publicKey),
     { token, teacher } = roomOf(code),
@@ -121,6 +115,7 @@ function start(code: string): void {
   const teachers = new Set<string>();
   let connection: "open" | "offline" | "refused" = "offline",
     loading = false,
+    hasMetTeacher = false,
     typingTimer = 0;
 
   const contact = (): Connection => {
@@ -146,7 +141,7 @@ function start(code: string): void {
   const nameDialog = new NameDialog(rename);
   const isTeacher = (peer: Peer) => peer.kind === "teacher" && peer.id === teacher;
   const reportProgress = () => {
-    if (!member.membership) return followOtherTab();
+    if (!member.membership) return;
     const told = {
       ...progressValues(progress()),
       ...(isLaptop() && { laptop: "yes" }),
@@ -159,7 +154,7 @@ function start(code: string): void {
   const applyCommands = () => {
     if (document.hidden) return;
     const mayCover = contact() === "here" && timeLeft(classQuiz(), classTime()) === 0;
-    status.pause(mayCover && getValue(member.said, "pause") === "on");
+    status.pause(mayCover && isPaused(member.said, classTime()));
     const asked = getValue(member.said, "ask") || getValue(member.said, "answer");
     status.showPoll(mayCover ? asked : "", (lesson, guess) => {
       // "I do not know" goes to the teacher but is not saved as progress, so the lesson still asks the question.
@@ -216,6 +211,8 @@ function start(code: string): void {
         if (!message) return draw(); // it may have been refused
         if (member.membership?.tells !== before) window.dispatchEvent(new Event(noted)); // the lab redraws its results
         teachers.add(from.incarnation);
+        if (!hasMetTeacher) deliverForOthers(code);
+        hasMetTeacher = true;
         collectPaper();
         if (message.want) void showRun(message.want);
         if (message.load && !loading) {
@@ -253,15 +250,18 @@ function start(code: string): void {
       if (member.setFact("number", normalizeName(number))) sendState();
     },
     id,
+    code: formatCode(code),
     link: at(`learn/#class=${toLink(key)}&me=${toLink(secret)}`),
     leave: () => {
-      leaveClass(code);
-      location.reload();
+      leaveClass(pagePerson());
+      reloadForPerson();
     },
+    actions: personActions(),
   });
   for (const event of [noted, "storage", "pageshow"]) addEventListener(event, reportProgress);
   setInterval(() => {
     if (contact() === "full" || (contact() === "here" && hasUnsentAnswers())) sendState();
+    if (!isPaused(member.said, classTime())) status.pause(false);
   }, resendInterval);
   document.addEventListener("visibilitychange", applyCommands);
   const noteTyping = () => {

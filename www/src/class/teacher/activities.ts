@@ -23,7 +23,7 @@ import {
 import type { Classroom } from "./classroom";
 import { findActivity, headingOf, type Activity, type Course } from "../model/course";
 import { maxQuizzes } from "../model/facts";
-import { destinationOf, inClassCluster } from "../model/member";
+import { destinationOf, isPaused, inClassCluster } from "../model/member";
 import { readQuestion, unknownGuess, unknownText, type Question } from "../model/question";
 import { formatCode } from "../net/crypto";
 import { commonActivity, nextActivity, totals } from "../model/standing";
@@ -110,7 +110,7 @@ export class Activities {
   }
 
   get paused(): boolean {
-    return this.room.broadcastValue("pause") === "on";
+    return isPaused(this.room.said, Date.now());
   }
 
   /** Pauses or resumes the class. A quiz cannot be paused, because its clock would run on. */

@@ -24,7 +24,7 @@ const deletedKey = (code: string): string => `tabraft.deleted-class.${code}`;
 export const maxFileSize = 64 << 20;
 
 const rosterKeys = new RegExp(
-  `${studentKeys.source}|${resultKeys.source}|^\\.(?:came|seen|same|phone|out|named .{1,60})$`,
+  `${studentKeys.source}|${resultKeys.source}|^\\.(?:came|seen|same|phone|out|named .{1,200})$`,
 );
 /** A stored class may be the merge of two copies, and has the teacher's facts beside those of each student. */
 const maxStoredFacts = 3 * maxFacts;

@@ -6,6 +6,7 @@ import type { Activities } from "./activities";
 import type { Student } from "../model/board";
 import { capitalize, headingOf, type Activity, type Course } from "../model/course";
 import { failureOf, statusText } from "../model/help";
+import { normalizeName, refusalOfName } from "../model/names";
 import { courseInUse, hasFinished, passedTests } from "../model/standing";
 
 export class StudentDialog {
@@ -63,11 +64,20 @@ export class StudentDialog {
       this.element.close();
       action();
     };
-    const field = h("input", { type: "text", maxlength: 30, value: name, "aria-label": "Name", autocomplete: "off" });
+    const field = h("input", { type: "text", value: name, "aria-label": "Name", autocomplete: "off" });
+    field.addEventListener("input", () => field.setCustomValidity(""));
     const rename = h("form", { class: "actions" }, field, h("button", { type: "submit" }, "Rename"));
     rename.addEventListener("submit", (event) => {
       event.preventDefault();
+      field.setCustomValidity(refusalOfName(field.value));
+      if (!field.reportValidity()) return;
       closeAnd(() => room.rename(id, field.value));
+      const [wanted, label] = [normalizeName(field.value), room.people.find((one) => one.id === id)?.name];
+      if (label === wanted) return;
+      outcome.emit(
+        `This row is shown as “${label}”, because another row had the name “${wanted}” first, and exports must not ` +
+          "mix them up. Choose another name, such as one with an initial.",
+      );
     });
     const others = room.people.filter((one) => one.id !== id);
     const other = h(

@@ -10,7 +10,8 @@ import { laneName, stepAt, type Step } from "../../pictures/steps";
 import { seconds, type Violation } from "../../pictures/timeline";
 import { legend, Trace } from "../../pictures/trace";
 import type { Track } from "../../pictures/trace-rows";
-import { remember, rememberedAs } from "../../platform/web-storage";
+import { awaitPerson } from "../../membership/entry";
+import { noteBug, progress } from "../../ui/progress";
 import { storeForOffline } from "../../ui/offline";
 import { applyTheme } from "../../ui/theme";
 import { addPracticeTabs } from "../practice";
@@ -18,7 +19,6 @@ import { splitSentence } from "../results/verdict";
 import { meta } from "../../platform/meta";
 import type { Puzzle } from "./puzzle-json";
 
-const storageKey = "tabraft.bugs";
 /** The number of candidate steps that are shown unfolded. The reader must pick the faulty step among them. */
 const suspectSteps = 12;
 /** After this many wrong answers, the page offers the solution. */
@@ -32,8 +32,9 @@ addPracticeTabs("bugs");
 
 async function main(): Promise<void> {
   const address = meta("bugs");
+  await awaitPerson();
   const puzzles = (await (await fetch(address)).json()) as Puzzle[];
-  const solved = new Set<number>(rememberedAs<number[]>(storageKey, []));
+  const solved = new Set(progress().bugs);
   const links = puzzles.map((_, i) =>
     h("li", {}, h("a", { href: `#${i + 1}`, "aria-label": `Run ${i + 1}` }, String(i + 1))),
   );
@@ -49,7 +50,7 @@ async function main(): Promise<void> {
     markLinks();
     new PuzzleView(page, puzzles, number - 1, () => {
       solved.add(number);
-      remember(storageKey, JSON.stringify([...solved]));
+      noteBug(number);
       markLinks();
     });
   };

@@ -3,7 +3,7 @@
 import { Emitter } from "../../ui/emitter";
 import { serviceIn } from "../compile/packages";
 import type { SourceFile } from "../../coursework/source";
-import { writeArchive } from "../workspace/work";
+import { writeArchive } from "../../coursework/archive";
 
 /** A file with its editor state: the cursor and the undo history. */
 export interface EditedFile extends SourceFile {

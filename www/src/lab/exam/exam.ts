@@ -1,7 +1,7 @@
 // /lab/exam/ asks questions about paused runs of Raft. They are runs of the student's own Raft if the lab page has
 // generated the questions (lab.ts), and otherwise runs of the reference Raft.
 
-import { membership } from "../../membership/entry";
+import { awaitPerson, membership } from "../../membership/entry";
 import { button, h, say, set } from "../../ui/dom";
 import { startAt } from "../../ui/heading";
 import { count } from "../../ui/labels";
@@ -17,10 +17,11 @@ import { addPracticeTabs } from "../practice";
 import {
   answer,
   handIn,
-  hasLeftClass,
   isOpen,
   isOver,
   isSamePaper,
+  latest,
+  loadPaper,
   storePaper,
   storedPaper,
   newPaper,
@@ -81,7 +82,7 @@ class PaperPage {
     );
     if (!this.#isInQuiz) addPracticeTabs("exam");
     noteWork(""); // clear the activity, or the board would show the student as stuck in a lesson
-    for (const event of ["storage", "pageshow"]) addEventListener(event, () => this.#followOtherTabs());
+    for (const event of ["storage", "pageshow"]) addEventListener(event, () => void this.#followOtherTabs());
     setInterval(() => this.#tick(), 1000);
     this.#tick();
     this.#drawRun();
@@ -96,11 +97,11 @@ class PaperPage {
     this.#status.announceSoon();
   }
 
-  #followOtherTabs(): void {
+  async #followOtherTabs(): Promise<void> {
     const stored = storedPaper();
-    // The paper is gone if another student has taken over the browser.
-    if (!stored) location.reload();
-    else if (stored.at !== this.paper.at) this.#show(stored);
+    if (!stored || stored.at === this.paper.at) return;
+    const paper = isSamePaper(stored, this.paper) ? latest(this.paper) : await loadPaper();
+    if (paper) this.#show(paper);
   }
 
   /** Shows the stored paper, which may be another one than before. */
@@ -152,7 +153,7 @@ class PaperPage {
   }
 
   get #phase(): string {
-    return [isOpen(this.paper), isOver(this.paper), hasLeftClass(this.paper), this.#isInQuiz].join();
+    return [isOpen(this.paper), isOver(this.paper), this.#isInQuiz].join();
   }
 
   /** Redraws the panel, which removes the control that has the focus, and moves the focus to the result. */
@@ -251,14 +252,6 @@ class PaperPage {
         ...(last || open === 0 ? [finish] : []),
       ];
     }
-    if (hasLeftClass(this.paper)) {
-      const text = "You have left the class. Join it again to go on with this quiz, or to see its solutions.";
-      const discard = button("Discard this paper", () => {
-        const warning = "Delete your answers to this quiz? Any that have not reached your teacher are then lost.";
-        if (confirm(warning)) void this.#loadNewPaper();
-      });
-      return [h("p", { class: "handed-in", tabindex: -1 }, text), discard];
-    }
     const again = button("New questions", () => void this.#loadNewPaper(), { class: last ? "primary" : "" });
     if (!isOver(this.paper)) {
       const state = this.paper.done ? "Handed in." : "Your answers are kept.";
@@ -313,7 +306,8 @@ async function main(): Promise<void> {
     document.body.append(printable(read));
     return;
   }
-  const kept = storedPaper(),
+  await awaitPerson();
+  const kept = await loadPaper(),
     quiz = liveQuiz();
   const isOld = location.hash === "#new" || (quiz !== undefined && kept?.test !== String(quiz.at));
   if (isOld) history.replaceState(null, "", location.pathname);

@@ -1,15 +1,7 @@
 // What a student needs to know during a quiz, apart from the questions: the time, and what the teacher has received.
 
 import { h, say } from "../../ui/dom";
-import {
-  countedInstead,
-  hasLeftClass,
-  hasOtherPaper,
-  hasUnsentAnswers,
-  isOver,
-  timeFor,
-  type Paper,
-} from "../../membership/paper";
+import { countedInstead, hasOtherPaper, hasUnsentAnswers, isOver, timeFor, type Paper } from "../../membership/paper";
 import { markOf } from "../../membership/result";
 
 /** How long the teacher's confirmation may take before the student is warned, in milliseconds. */
@@ -28,7 +20,7 @@ export class QuizStatus {
 
   draw(paper: Paper): void {
     say(this.#clock, clockText(paper));
-    this.#announceTime(hasLeftClass(paper) ? Infinity : timeFor(paper));
+    this.#announceTime(timeFor(paper));
     say(this.#elsewhere, elsewhereText(paper));
     const now = performance.now();
     this.#unsentSince = hasUnsentAnswers() ? Math.min(this.#unsentSince, now) : Infinity;
@@ -51,7 +43,7 @@ export class QuizStatus {
 }
 
 function clockText(paper: Paper): string {
-  if (paper.test === "" || hasLeftClass(paper)) return "";
+  if (paper.test === "") return "";
   if (isOver(paper)) return "Quiz: ended";
   const seconds = Math.ceil(timeFor(paper) / 1000);
   if (seconds === 0) return "Quiz: the time is up";

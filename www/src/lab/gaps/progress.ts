@@ -1,21 +1,14 @@
 // Records the student's progress in the lab for the "My progress" dialog and for a class.
 
-import {
-  type Failure,
-  freshStart,
-  noteCodeChecksum,
-  noteFailure,
-  noteLab,
-  noteWork,
-  progress,
-} from "../../ui/progress";
+import { type Failure, hasWorkedInLab, noteCode, noteFailure, noteLab, noteWork, progress } from "../../ui/progress";
 import type { Model } from "../model";
 import { sentences } from "../results/verdict";
 import type { Runs } from "../run/runs";
 import type { TestRuns } from "../run/test-runs";
 import type { Gap, Gaps } from "./gaps";
+import type { SourceFile } from "../../coursework/source";
 import { sharded } from "../../coursework/services";
-import { checksumOf } from "../workspace/work";
+import { recordOf } from "../../membership/person";
 
 const doesNotCompile = "The code does not compile";
 
@@ -27,34 +20,35 @@ export function recordProgress(model: Model): void {
   recordFailures(model);
 }
 
-/** Reports whether the page still has the code of a student who has left the computer. */
-function isPreviousStudents({ files }: Model): boolean {
-  return !files.readOnly && freshStart().codeOf !== "";
+/** Reports whether the code in a folder earns credit. A guest is asked about all of their work when they join a class. */
+function counts({ outside }: Model, folder: string): boolean {
+  return !outside.folders.includes(folder) || !recordOf();
 }
 
-/** An answer that is not checked yet is work too, so a class must know whether the code has changed. */
-function recordCode(model: Model): void {
-  const { files, gaps } = model;
+/** An answer that is not checked yet is work too, which must not pass to whoever joins a class next. */
+function recordCode({ files, gaps }: Model): void {
   const given = [...gaps.lab.starts, ...Object.values(gaps.lab.services)].flatMap((start) => start.files);
+  const isGiven = ({ name, text }: SourceFile) => given.some((one) => one.name === name && one.text === text);
+  let isNoted = hasWorkedInLab();
   const record = () => {
-    if (files.readOnly || isPreviousStudents(model)) return;
-    const written = files.list.filter(({ name, text }) => !given.some((one) => one.name === name && one.text === text));
-    noteCodeChecksum(written.length > 0 ? checksumOf(written) : 0);
+    if (isNoted || files.readOnly || files.list.every(isGiven)) return;
+    isNoted = true;
+    noteCode();
   };
-  files.settled.on(record);
+  files.changed.on(record);
   record();
 }
 
 function recordCounts(model: Model): void {
   const { runs, gaps, files } = model;
   const record = () => {
-    if (isPreviousStudents(model)) return;
     const passed = runs.raft.filter((test) => test.passedEveryTime).map(({ test }) => test.id);
     const broken = new Set(
       runs.raft.flatMap(({ failed, shown }) => (failed && shown?.finding?.certain ? [shown.finding.rule] : [])),
     );
-    noteLab({ tests: passed.length, testsOf: runs.raft.length, passed, broken: [...broken] });
-    for (const folder of files.present) {
+    if (counts(model, "")) noteLab({ tests: passed.length, testsOf: runs.raft.length, passed, broken: [...broken] });
+    const services = files.present.filter((folder) => counts(model, folder));
+    for (const folder of services) {
       const tests = runs.ofService(folder),
         done = tests.filter((test) => test.passedEveryTime).length;
       const solved = gaps.scoreIn(folder);
@@ -64,14 +58,14 @@ function recordCounts(model: Model): void {
           : { service: done, serviceOf: tests.length, serviceGaps: solved },
       );
     }
-    const later = files.present.flatMap((folder) => gaps.stepsIn(folder));
+    const later = services.flatMap((folder) => gaps.stepsIn(folder));
     noteLab({ laterGaps: later.filter(({ done }) => done).map(({ number }) => number) });
     const steps = gaps.stepsIn("");
-    if (steps.length > 0)
+    if (steps.length > 0 && counts(model, ""))
       noteLab({ gaps: steps.filter(({ done }) => done).map(({ number }) => number), gapsOf: gaps.scoreIn("").of });
   };
-  runs.ended.on(record);
-  gaps.changed.on(record);
+  // The files and their marks change in several steps, between which the code may lack its mark.
+  for (const emitter of [runs.ended, gaps.changed, model.outside.changed]) emitter.on(() => queueMicrotask(record));
   if (!files.readOnly) record();
 }
 
@@ -95,7 +89,7 @@ function recordFailures(model: Model): void {
   let timer: ReturnType<typeof setTimeout> | undefined;
   const record = () => {
     const isSettled = isJudged && !gaps.isChecking && runs.idle && !runs.compiling;
-    if (isSettled && !isPreviousStudents(model)) noteFailure(failureOf(model));
+    if (isSettled && counts(model, model.files.folder)) noteFailure(failureOf(model));
   };
   // Between compiling and running, the page is idle for an instant.
   const recordSoon = () => {

@@ -1,8 +1,9 @@
-// Passes a compiled program from the editor to a room's tabs, which forward it to other browsers. The IndexedDB
-// database "tabraft-program" holds three programs: the latest from this browser's editor, the latest received from
+// Passes a compiled program from the editor to a room's tabs, which forward it to other browsers. Each person's
+// database "tabraft-program" holds three programs: the latest from their editor, the latest received from
 // another browser, and the demo.
 
 import { at } from "../../ui/site";
+import { personal } from "../../membership/person";
 import { Database } from "../../platform/indexed-db";
 import { deflate } from "../../ui/bytes";
 
@@ -36,8 +37,8 @@ interface EditorMessage {
  */
 const replyTimeout = 400;
 
-const database = new Database("tabraft-program", "program");
-const openChannel = () => new BroadcastChannel("tabraft-lab");
+const database = new Database(personal("tabraft-program"), "program");
+const openChannel = () => new BroadcastChannel(personal("tabraft-lab"));
 
 /** Stores a program. A room that has taken one of the editor's never replaces a later one. */
 export function storeProgram(program: Packed): Promise<void> {

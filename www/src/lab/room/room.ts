@@ -17,6 +17,7 @@ import { applyTheme } from "../../ui/theme";
 import { joinPrograms } from "../compile/whole-program";
 import type { FromProgram, ToProgram } from "./api";
 import type { RoomState } from "./state-json";
+import { personal } from "../../membership/person";
 import { awaitProgram, programFor, storedPrograms, storeProgram } from "./handover";
 import { RoomModel } from "./model";
 import { drawRoom } from "./page";
@@ -37,7 +38,7 @@ const isNew = location.hash === "" || location.hash.startsWith("#new"),
   awaitsEditor = fields.has("wait"),
   demo = fields.has("shards");
 /** The sessionStorage key for the room that this tab hosts, so that hosting survives a reload. */
-const hostKey = "tabraft/lab/host";
+const hostKey = personal("tabraft/lab/host");
 /** The room's address after the #. */
 const roomId = () => location.hash.slice(1);
 const hosts = demo || fields.has("all") || rememberedInTab()[hostKey] === roomId();

@@ -1,6 +1,7 @@
 // Schedules runs of the course's tests on a pool of Workers, and tracks which part and test are selected.
 
 import { Emitter } from "../../ui/emitter";
+import { personal } from "../../membership/person";
 import { remember, remembered } from "../../platform/web-storage";
 import { Investigation } from "./investigation";
 import type { Builds } from "../compile/builds";
@@ -92,7 +93,7 @@ export class Runs {
         [...this.raft, ...tests.map((test) => new TestRuns(test, files, folder))],
       ]),
     );
-    this.#part = remembered(partKey);
+    this.#part = remembered(personal(partKey));
     this.#files = files;
     this.#builds = builds;
     builds.replacing.on(() => this.stop());
@@ -239,7 +240,7 @@ export class Runs {
     this.#part = part;
     // The card of another part's passed test would only push this part's task down.
     if (this.#selected && !this.#selected.failed && !this.chosen.includes(this.#selected)) this.#selected = undefined;
-    remember(partKey, part);
+    remember(personal(partKey), part);
     this.changed.emit();
   }
 

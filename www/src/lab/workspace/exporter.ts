@@ -3,14 +3,15 @@
 import { copyWhenReady } from "../../ui/clipboard";
 import { download } from "../../ui/dom";
 import { at } from "../../ui/site";
-import { pack } from "./work";
+import { pack, savedFileName } from "../../coursework/archive";
 import type { Workspace } from "./workspace";
 
-export const fileName = "myraft.txtar";
-
 export function saveAsFile({ archive, notices }: Workspace): void {
-  download(fileName, archive, "text/plain");
-  notices.say(`Saved. Drop ${fileName} on this page to continue elsewhere, or run: tabraft lab run ${fileName}`, true);
+  download(savedFileName, archive, "text/plain");
+  notices.say(
+    `Saved. Drop ${savedFileName} on this page to continue elsewhere, or run: tabraft lab run ${savedFileName}`,
+    true,
+  );
 }
 
 /** Copies a link to all files. `run` adds a test and its seed to the link, as in "test=Backup2B&seed=3&". */

@@ -2,12 +2,13 @@
 
 import { button, h } from "../../ui/dom";
 import { askForName, showDialog } from "../../ui/dialogs";
+import { savedFileName } from "../../coursework/archive";
 import { folderOf, packageName } from "../../coursework/source";
 import { partOf } from "../../coursework/services";
 import type { CodeEditor } from "../editor/code-editor";
 import type { Navigation } from "../gaps/navigation";
 import { menu, type MenuGroup } from "../menu";
-import { copyLink, fileName, saveAsFile } from "./exporter";
+import { copyLink, saveAsFile } from "./exporter";
 import { fileNameFor } from "./file-names";
 import type { Importer } from "./importer";
 import { showsFolder } from "./served-folder";
@@ -34,7 +35,7 @@ export function fileMenu(
       ...(files.list.length > 1 && { [`Delete ${files.open}`]: () => deleteFile(workspace) }),
     };
     const whole = {
-      [`Open ${fileName}, a .zip or .go files…`]: () => importer.pickFiles(),
+      [`Open ${savedFileName}, a .zip or .go files…`]: () => importer.pickFiles(),
       "Save as a file": () => saveAsFile(workspace),
       ...link,
       "Earlier versions…": () => showVersions(workspace),

@@ -9,7 +9,7 @@ import { inFolderOfPackage } from "./file-names";
 import { maxFileSize, type InputFile, type Reader } from "./reader";
 import type { Action } from "./notices";
 import { isWholeRaft } from "./whole-raft";
-import { readGaps } from "./work";
+import { readGaps } from "../../coursework/archive";
 import { previousWork, type Workspace } from "./workspace";
 
 /** A notice names at most this many of the imported files. */
@@ -68,25 +68,27 @@ export class Importer {
    * are added to the current files. `name` is what the student has chosen.
    */
   async #import(name: string, given: readonly InputFile[], alone = false): Promise<void> {
-    const { files, gaps, runs } = this.workspace.model;
+    const { files, gaps, runs, outside } = this.workspace.model;
     try {
       const { files: read, whole, notes, gaps: listed } = await this.reader.read(given);
       const found = whole || alone ? read : read.map((file) => inFolderOfPackage(file, files.list));
       const duplicates = isWholeRaft(found, files.withoutService);
       const add = async () => {
-        const overwrites = found.some((file) => (files.read(file.name) ?? file.text) !== file.text);
-        const backup = overwrites ? await this.workspace.keepVersion(`before ${name}`) : "not needed";
+        const changed = found.filter((file) => files.read(file.name) !== file.text);
+        const backup = changed.length > 0 ? await this.workspace.keepVersion(`before ${name}`) : "not needed";
         if (backup === "refused") return;
+        const overwrites = backup === "kept" && changed.some((file) => files.read(file.name) !== undefined);
+        this.workspace.markOutside([...outside.folders, ...this.workspace.foldersOf(changed)], backup);
         for (const file of found) files.write(file.name, file.text);
         files.choose(found[0]!.name);
         void gaps.checkOpened(found);
-        const words = [`Imported ${namesOf(found)}.`, ...(backup === "kept" ? [previousWork] : []), ...notes];
+        const words = [`Imported ${namesOf(found)}.`, ...(overwrites ? [previousWork] : []), ...notes];
         if (notes.length > 0) this.workspace.notices.sayUntilDismissed(words.join(" "));
         else this.workspace.notices.say(words.join(" "), true);
         this.#isWholeRaft = duplicates; // do not offer the replacement again
       };
       if (whole || alone) {
-        const opened = { files: found, gaps: readGaps(listed) };
+        const opened = { files: found, gaps: readGaps(listed), outside: this.workspace.foldersOf(found) };
         const all = name.endsWith(".txtar") ? [noResults, ...notes] : notes;
         const backup = await this.workspace.replaceRaft(opened, `before ${name}`, `This is ${name}.`, all);
         if (backup === "refused") return;

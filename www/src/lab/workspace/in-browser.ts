@@ -1,5 +1,6 @@
 // Connects the workspace to its tab: IndexedDB, the window's events, the other tabs, and the dialog with changes.
 
+import { personal } from "../../membership/person";
 import { showChanges } from "../editor/changes";
 import type { CodeEditor } from "../editor/code-editor";
 import type { Model } from "../model";
@@ -36,7 +37,7 @@ export function workspaceInBrowser(model: Model, lab: Lab, editor: CodeEditor, r
 function connectTabs(workspace: Workspace): void {
   let channel: BroadcastChannel | undefined;
   const listen = () => {
-    channel = new BroadcastChannel("tabraft-work");
+    channel = new BroadcastChannel(personal("tabraft-work"));
     channel.onmessage = ({ data }) => void (data === "version" ? workspace.refreshVersions() : workspace.persist());
   };
   listen();

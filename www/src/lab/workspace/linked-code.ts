@@ -2,7 +2,7 @@
 // has a link for each failed test, so a link often replaces the code of another one, and not the student's.
 
 import type { Files } from "../editor/files";
-import { checksumOf } from "./work";
+import { checksumOf } from "../../coursework/archive";
 
 /**
  * By folder, which is "" for the Raft: the checksum of the files that a link has left there, and Version.at of the

@@ -1,4 +1,4 @@
-// Reads the work that earlier releases have stored. Work from the database, from its spare copy and from the stash
+// Reads the work that earlier releases have stored. Work from the database, from its spare copy and from a closed page
 // passes through here when it is loaded. The earlier forms of the gaps' progress need the parsed code, so ../gaps reads
 // those.
 

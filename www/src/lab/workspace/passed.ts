@@ -1,14 +1,13 @@
 // Keeps a version whenever a part passes, and offers the changes since then when that part fails.
 
 import { button, h, say } from "../../ui/dom";
-import { freshStart } from "../../ui/progress";
-import { latestPass, type Version } from "./work-store";
+import type { Version } from "../../coursework/work-database";
 import { showsFolder } from "./served-folder";
 import type { Workspace } from "./workspace";
 
 export function sincePassed(workspace: Workspace): HTMLElement {
   const { runs, files, builds } = workspace.model;
-  const lastPass = (part: string) => latestPass(workspace.versions, part, freshStart().at);
+  const lastPass = (part: string) => workspace.versions.find((version) => version.part === part);
   // The student may go on editing while the tests run, so remember the files as they were built.
   let built: { archive: string; tested: string[] } | undefined;
   const noteBuild = () => (built = { archive: files.text, tested: [files.raft, files.active.text] });

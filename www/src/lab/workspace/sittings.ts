@@ -3,8 +3,9 @@
 
 import type { StoredResult } from "../run/test-runs";
 import type { Lab } from "../../coursework/protocol";
-import { writeArchive } from "./work";
-import type { Version } from "./work-store";
+import { writeArchive } from "../../coursework/archive";
+import type { Version } from "../../coursework/work-database";
+import { markedFolders } from "./outside";
 import type { Stored } from "./stored-work";
 
 /** An edit begins a new sitting if the last one was at least this many milliseconds ago. */
@@ -17,7 +18,14 @@ export function endedSitting(stored: Stored, lab: Pick<Lab, "tests" | "services"
   const archive = writeArchive(files);
   if (lab.starts.some((start) => writeArchive(start.files) === archive)) return undefined;
   const why = `as you left it (${summary(results, lab)})`;
-  return { at: editedAt ?? Date.now(), why, archive, gaps: stored.gaps?.known, sitting: true };
+  return {
+    at: editedAt ?? Date.now(),
+    why,
+    archive,
+    gaps: stored.gaps?.known,
+    outside: markedFolders(stored.outside),
+    sitting: true,
+  };
 }
 
 /** Describes results, as in "part A: 3 passed; part B: 7 passed, 3 failed". */

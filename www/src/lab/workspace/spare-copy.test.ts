@@ -12,6 +12,7 @@ function useStorage(quota: number): Map<string, string> {
     setItem(name: string, value: string) {
       if ([...new Map(values).set(name, value).values()].join("").length > quota) throw new Error("full");
       values.set(name, value);
+      Object.assign(storage, { [name]: value }); // a Storage lists its keys as properties
     },
   };
   Object.defineProperty(globalThis, "localStorage", { value: storage, configurable: true });

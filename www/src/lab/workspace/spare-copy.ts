@@ -2,6 +2,7 @@
 // localStorage. Work that does not fit leaves an empty value, so that its loss is not taken for a first visit.
 
 import { remembered, rememberedAs, spareCopyKey } from "../../platform/web-storage";
+import { personal } from "../../membership/person";
 import { migrateStored, type AnyStored } from "./migrate";
 import type { Stored } from "./stored-work";
 
@@ -17,19 +18,19 @@ export function writeSpareCopy(work: Stored): void {
 
 function tryToStore(value: string): boolean {
   try {
-    localStorage.setItem(spareCopyKey, value);
+    localStorage.setItem(personal(spareCopyKey), value);
     return true;
   } catch {
     return false;
   }
 }
 
-/** Reports whether this browser has stored work before, even if it has no copy of it. */
+/** Reports whether this person has stored work before, even if it has no copy of it. */
 export function hadWork(): boolean {
-  return remembered(spareCopyKey) !== null;
+  return remembered(personal(spareCopyKey)) !== null;
 }
 
 export function readSpareCopy(): Stored | undefined {
-  const copy = rememberedAs<Partial<AnyStored>>(spareCopyKey, {});
+  const copy = rememberedAs<Partial<AnyStored>>(personal(spareCopyKey), {});
   return Array.isArray(copy.files) ? migrateStored(copy as AnyStored) : undefined;
 }

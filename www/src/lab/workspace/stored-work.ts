@@ -4,6 +4,7 @@ import type { EditedFile } from "../editor/files";
 import type { KeptGaps } from "../gaps/gaps";
 import type { StoredResult } from "../run/test-runs";
 import type { LinkedCode } from "./linked-code";
+import type { Marks } from "./outside";
 
 export interface Work {
   files: EditedFile[];
@@ -20,6 +21,7 @@ export interface Work {
   replaced?: { at: number; words: string };
   /** The code that came from links. */
   linked: LinkedCode;
+  outside?: Marks | undefined;
 }
 
 /** The stored work, and the id of the page that stored it. */
@@ -27,7 +29,7 @@ export interface Stored extends Work {
   page: number;
   /** The id of the first save into the empty store, or 0 if that is not known. */
   firstSave: number;
-  /** The id of each recent page's latest save, by which it finds out after a reload whether that has completed. */
+  /** The id of each recent page's latest save, which shows whether that has completed, after the page has unloaded. */
   saves: number[];
   /** The latest conflict between two tabs. */
   conflict?: { id: number; files: string[] };

@@ -6,8 +6,9 @@ import type { StoredResult } from "../run/test-runs";
 import { migrateStored } from "./migrate";
 import { endedSitting } from "./sittings";
 import { Sync } from "./sync";
-import { writeArchive } from "./work";
-import type { SharedStore, Version } from "./work-store";
+import { writeArchive } from "../../coursework/archive";
+import type { SharedStore } from "./work-store";
+import type { Version } from "../../coursework/work-database";
 import type { Stored } from "./stored-work";
 
 mock.timers.enable({ apis: ["setTimeout", "Date"] });

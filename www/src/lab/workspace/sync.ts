@@ -6,12 +6,28 @@
 // base, so then every difference counts as a change on both sides.
 
 import type { SourceFile } from "../../coursework/source";
-import { writeArchive } from "./work";
-import type { Known, SharedStore, Version } from "./work-store";
+import { writeArchive } from "../../coursework/archive";
+import type { Version } from "../../coursework/work-database";
+import { laterMarks, markedFolders, type Marks } from "./outside";
+import type { SharedStore } from "./work-store";
 import type { Stored, Work } from "./stored-work";
 
 /** The stored work lists the ids of this many saves. */
 const maxSaves = 32;
+
+/** What a page knows about the stored work. */
+export interface Known {
+  /** The page's random id, and its base as one text. Older versions kept only these. */
+  page: number;
+  text: string;
+  base?: readonly SourceFile[];
+  /** Stored.firstSave of the work from which the base comes, or 0 if that has none. It is unset for starter files. */
+  firstSave?: number;
+  /** A save whose outcome is not known yet. */
+  pending?: { id: number; files: readonly SourceFile[] };
+  /** The save that the page has left to another one when it unloaded: see unsaved.ts. */
+  left?: { id: number; files: SourceFile[] };
+}
 
 export interface Merged {
   files: SourceFile[];
@@ -35,6 +51,8 @@ export function merge(base: readonly SourceFile[], mine: readonly SourceFile[], 
 export interface Page {
   /** Returns the page's current work. */
   work(): Work;
+  /** Shows the merged marks, which another tab may change without changing a file. */
+  showMarks?(marks: Marks | undefined): void;
   /** Shows the merged files. `stored` is the other tab's work. */
   show(files: SourceFile[], stored: Stored): void;
   /** Returns the version to keep, if any, before the files of the stored work are changed. */
@@ -68,12 +86,18 @@ export class Sync {
     let saved: Stored | undefined;
     const versions: Version[] = [];
     await this.store.update((stored) => {
-      const mine = this.page.work().files;
+      let work = this.page.work();
+      const mine = work.files;
       const { files, conflicts } = stored ? merge(this.#base(stored, mine), mine, stored.files) : merge([], mine, []);
       const text = writeArchive(files);
       if (stored) {
         this.setBase(stored.files, stored);
-        if (text !== writeArchive(mine)) this.page.show(files, stored);
+        if (text !== writeArchive(mine)) {
+          this.page.show(files, stored);
+          work = this.page.work();
+        }
+        work = { ...work, outside: laterMarks(work.outside, stored.outside) };
+        this.page.showMarks?.(work.outside);
         if (text === this.known.text && !always && conflicts.length === 0) return undefined;
       } else if (files.length === 0) return undefined;
       const conflict = conflicts.length > 0 ? { id, files: conflicts } : stored?.conflict;
@@ -82,7 +106,7 @@ export class Sync {
       const isEdit = !stored || text !== this.known.text;
       const editedAt = isEdit ? Date.now() : stored.editedAt;
       const firstSave = stored ? stored.firstSave : id;
-      saved = { ...this.page.work(), page: this.known.page, firstSave, saves, ...(conflict && { conflict }) };
+      saved = { ...work, page: this.known.page, firstSave, saves, ...(conflict && { conflict }) };
       if (editedAt !== undefined) saved.editedAt = editedAt;
       if (conflicts.length === 0) {
         const sitting = stored && isEdit ? this.page.endedSitting(stored) : undefined;
@@ -90,8 +114,8 @@ export class Sync {
         this.known.pending = { id, files };
         return { work: saved, versions };
       }
-      const gaps = stored!.gaps?.known;
-      versions.push({ at: Date.now(), why: "from another tab", archive: this.known.text, gaps, conflict: id });
+      const [gaps, outside] = [stored!.gaps?.known, markedFolders(stored!.outside)];
+      versions.push({ at: Date.now(), why: "from another tab", archive: this.known.text, gaps, outside, conflict: id });
       // If this transaction fails, the next one must find the conflict again.
       const agreed = stored!.files.filter(({ name }) => !conflicts.includes(name));
       this.setBase(agreed, stored);
@@ -110,7 +134,7 @@ export class Sync {
     if (pending && stored.saves.includes(pending.id)) return pending.files;
     if (firstSave !== undefined && stored.firstSave && stored.firstSave !== firstSave) return [];
     if (base) return base;
-    // The stash of an earlier release has only the text of its base.
+    // What an earlier release has left has only the text of its base.
     if (stored.page === page || text === writeArchive(stored.files)) return stored.files;
     return text === writeArchive(mine) ? mine : [];
   }

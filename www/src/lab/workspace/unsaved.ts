@@ -1,33 +1,52 @@
-// The edits of tabs that have closed before they could store them. A page that is unloading has no time for a
-// transaction, and its sessionStorage ends with its tab. So it leaves such edits in localStorage, from where the next
-// save of any tab moves them into the stored work.
+// The edits of pages that have unloaded before they could store them. Such a page has no time for a transaction. So it
+// leaves its work in localStorage, from where the next save of any of its person's tabs moves it into the stored work.
 
-import { forget, remembered, rememberedAs } from "../../platform/web-storage";
+import { writeArchive } from "../../coursework/archive";
+import { unsavedPrefix } from "../../coursework/work-database";
+import { pagePerson, personal } from "../../membership/person";
+import { forget, remember, remembered, rememberedAs, storedKeys } from "../../platform/web-storage";
 import type { StoredResult } from "../run/test-runs";
-import { Sync, type Page } from "./sync";
-import type { SharedStore, Stash } from "./work-store";
+import { migrateWork } from "./migrate";
+import type { Work } from "./stored-work";
+import { Sync, type Known, type Page } from "./sync";
+import type { SharedStore } from "./work-store";
 
-/** A page's edits are stored under this prefix and its id. */
-const prefix = "tabraft.unsaved.";
+/** The work of a page that has unloaded. */
+export interface Unsaved {
+  work: Work;
+  known: Known;
+}
 
-/** `left.known.left` must be set. If the work does not fit, its results and undo histories are omitted. */
-export function leaveUnsaved(left: Stash): void {
-  const codeOnly = { ...left, work: { ...left.work, files: left.known.left!.files, results: [] } };
-  for (const copy of [left, codeOnly]) {
-    try {
-      return localStorage.setItem(prefix + left.known.page, JSON.stringify(copy));
-    } catch {
-      // It is too large, or storage is forbidden. The last save is still there.
-    }
-  }
+export const unsavedKey = ({ page }: Known): string => personal(unsavedPrefix + page);
+
+/** Sets `known.left`. If edited files do not fit with their results and undo histories, those are omitted. */
+export function leaveUnsaved({ work, known }: Unsaved): void {
+  const files = work.files.map(({ name, text }) => ({ name, text }));
+  known.left = { id: Math.random(), files };
+  const copies = writeArchive(files) === known.text ? [work] : [work, { ...work, files, results: [] }];
+  // If neither fits, the last save is still there.
+  copies.some((copy) => remember(unsavedKey(known), JSON.stringify({ work: copy, known })));
 }
 
 /** Returns the localStorage keys of all edits that have been left. */
 export function unsavedKeys(): string[] {
+  return storedKeys(personal(unsavedPrefix));
+}
+
+export function readUnsaved(key: string): Unsaved | undefined {
+  const { work, known } = rememberedAs<Partial<Unsaved>>(key, {});
+  return Array.isArray(work?.results) && known?.left ? { work: migrateWork(work), known } : undefined;
+}
+
+/** Releases without people also left their work in sessionStorage, and some of them only there. */
+export function migrateStash(): void {
+  const key = "tabraft-work";
   try {
-    return Object.keys(localStorage).filter((key) => key.startsWith(prefix));
+    const left = JSON.parse((pagePerson() === "" && sessionStorage.getItem(key)) || "null") as Unsaved | null;
+    if (left && !left.known.left && writeArchive(left.work.files) !== left.known.text) leaveUnsaved(left);
+    if (left) sessionStorage.removeItem(key);
   } catch {
-    return []; // storage is forbidden
+    // Storage is forbidden, so it has no such work.
   }
 }
 
@@ -38,17 +57,25 @@ export async function storeUnsaved(
   page: Pick<Page, "endedSitting" | "versionsAdded">,
 ): Promise<void> {
   const text = remembered(key);
-  const { work: left, known } = rememberedAs<Partial<Stash>>(key, {});
-  if (left && known?.left) {
-    let work = left;
-    const sync = new Sync(store, {
+  const left = readUnsaved(key);
+  if (left) {
+    const { id } = left.known.left!;
+    let { work } = left;
+    const onlyOnce: SharedStore = {
+      update: (change) =>
+        store.update((stored) => (remembered(key) !== text || stored?.saves.includes(id) ? undefined : change(stored))),
+    };
+    const sync = new Sync(onlyOnce, {
       ...page,
       work: () => work,
-      // No test has run on the files of both tabs together.
-      show: (files, stored) => (work = { ...stored, files, results: stored.results.map(asEarlier) }),
+      show: (files, stored) => {
+        // No test has run on the files of both tabs together.
+        const isMerged = writeArchive(files) !== writeArchive(stored.files);
+        work = { ...stored, outside: work.outside, ...(isMerged && { files, results: stored.results.map(asEarlier) }) };
+      },
     });
-    sync.known = known;
-    await sync.run(false, known.left.id);
+    sync.known = left.known;
+    await sync.run(true, id);
   }
   if (remembered(key) === text) forget(key);
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { fromLink, latestPass, repeats, surplus } from "./work-store";
+import { fromLink, repeats, surplus } from "./work-store";
 
 const archive = (text: string) => `-- raft.go --\n${text}\n`;
 
@@ -13,11 +13,6 @@ test("earlier passes are deleted first, and the latest pass of a part never", ()
     part: ["A", "", "B", "B"][at] ?? "",
   }));
   assert.deepEqual(surplus(all), [all[2], all[1]]);
-});
-
-test("a pass from before a fresh start is not the present student's", () => {
-  const versions = [{ at: 5, why: "", archive: "", part: "A" }];
-  assert.deepEqual([latestPass(versions, "A", 0), latestPass(versions, "A", 6)], [versions[0], undefined]);
 });
 
 test("sittings push out only older sittings, and other versions push out no sitting", () => {

@@ -1,34 +1,13 @@
-// Stores a student's work in the IndexedDB database "tabraft-work", which has one store:
-//
-//   "now"             Stored, the work
-//   ["version", at]   Version, at in ms since 1970
-//
-// A page that is unloading has no time for a transaction, so it stashes its work in sessionStorage. Edits that are not
-// stored yet also go to the other tabs: see unsaved.ts.
+// Stores a person's work in their database: see coursework/work-database.ts. A page that is unloading has no time for
+// a transaction: see unsaved.ts.
 //
 // Several tabs can edit at once: see sync.ts. If the browser deletes the database, a copy stands in for "now": see
 // spare-copy.ts.
 
-import { Database } from "../../platform/indexed-db";
-import { migrateStored, migrateWork, type AnyStored } from "./migrate";
+import { allVersions, workDatabase, type Version } from "../../coursework/work-database";
+import { migrateStored, type AnyStored } from "./migrate";
 import { hadWork, readSpareCopy, writeSpareCopy } from "./spare-copy";
-import type { SourceFile } from "../../coursework/source";
-import type { Stored, Work } from "./stored-work";
-
-/** An earlier state of the work, as text. */
-export interface Version {
-  at: number;
-  why: string;
-  archive: string;
-  /** KeptGaps.known of that work. Older versions did not store it. */
-  gaps?: readonly number[] | undefined;
-  /** The part whose tests this version has passed. */
-  part?: string;
-  /** The id of the conflict in which this version was the other tab's. */
-  conflict?: number;
-  /** Set for the code that a sitting has left: see sittings.ts. */
-  sitting?: true;
-}
+import type { Stored } from "./stored-work";
 
 /** Names a version whose code came from a link, and was replaced by another link's without an edit. */
 export const fromLink = "from a link";
@@ -39,55 +18,9 @@ export const fromLink = "from a link";
  */
 export type Backup = "kept" | "not needed" | "refused";
 
-/** Returns the newest version that has passed a part. Those from before the time `since` are another student's. */
-export function latestPass(versions: readonly Version[], part: string, since: number): Version | undefined {
-  return versions.find((version) => version.part === part && version.at >= since);
-}
-
 /** The numbers of versions that are kept of sittings, and of all other kinds. */
 const maxSittings = 50;
 const maxVersions = 100;
-
-/** The sessionStorage key for the work of a page that is unloading. */
-const stashKey = "tabraft-work";
-
-const versions = () => IDBKeyRange.bound(["version"], ["version", []]);
-
-/** What a page knows about the stored work. It passes this on to the next page in its tab. */
-export interface Known {
-  /** The page's random id, and its base as one text. Older versions kept only these. */
-  page: number;
-  text: string;
-  base?: readonly SourceFile[];
-  /** Stored.firstSave of the work from which the base comes, or 0 if that has none. It is unset for starter files. */
-  firstSave?: number;
-  /** A save whose outcome is not known yet. */
-  pending?: { id: number; files: readonly SourceFile[] };
-  /** The save that the page has left to another one when it unloaded: see unsaved.ts. */
-  left?: { id: number; files: SourceFile[] };
-}
-
-/** The work of a page that has unloaded. */
-export interface Stash {
-  work: Work;
-  known: Known;
-}
-
-/** Returns the work that the previous page in this tab has left. */
-export function stashed(): Stash | null {
-  const left = JSON.parse(sessionStorage.getItem(stashKey) ?? "null") as Stash | null;
-  return left && { ...left, work: migrateWork(left.work) };
-}
-
-/** Saves the work synchronously, for the next page in this tab. With null, it deletes that copy. */
-export function stash(left: Stash | null): void {
-  try {
-    sessionStorage.removeItem(stashKey);
-    if (left) sessionStorage.setItem(stashKey, JSON.stringify(left));
-  } catch {
-    // The work is too large, or storage is forbidden. The last save is still there.
-  }
-}
 
 export interface SharedStore {
   /** Reads the work and writes the result of `change`, in one transaction. Resolves when that is durable. */
@@ -97,7 +30,7 @@ export interface SharedStore {
 export type Store = Pick<WorkStore, "read" | "update" | "versions" | "addVersion">;
 
 export class WorkStore implements SharedStore {
-  #database = new Database("tabraft-work", "work");
+  #database = workDatabase();
   /** Set from the report of a loss until the database has the work again. */
   #hasReportedLoss = false;
 
@@ -144,14 +77,7 @@ export class WorkStore implements SharedStore {
 
   /** Returns all versions, the newest first. */
   async versions(): Promise<Version[]> {
-    let found: Version[] = [];
-    await this.#database.run("readonly", (store) => {
-      const request = store.getAll(versions());
-      request.onsuccess = () => {
-        found = request.result as Version[];
-      };
-    });
-    return found.reverse();
+    return (await this.#database.read<Version[]>((store) => store.getAll(allVersions()))).reverse();
   }
 
   async read(): Promise<Stored | undefined> {
@@ -173,7 +99,7 @@ function workIn(request: IDBRequest): Stored | undefined {
 }
 
 function putVersions(store: IDBObjectStore, added: readonly Version[]): void {
-  const request = store.getAll(versions());
+  const request = store.getAll(allVersions());
   request.onsuccess = () => {
     const all = request.result as Version[];
     for (const version of added) {
@@ -190,6 +116,7 @@ function putVersions(store: IDBObjectStore, added: readonly Version[]): void {
 /** Reports whether a version adds nothing to the one before it. */
 export function repeats(version: Version, last: Version): boolean {
   if (version.archive !== last.archive || version.conflict) return false;
+  if ((version.outside?.length ?? 0) !== (last.outside?.length ?? 0)) return false;
   // Versions are looked up by their reason, except those of sittings.
   return version.sitting ?? version.why === last.why;
 }

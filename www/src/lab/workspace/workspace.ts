@@ -1,9 +1,10 @@
 // The workspace stores the student's work, and keeps its earlier versions. It does not use the DOM, so it is tested in
 // Node. in-browser.ts connects it to a tab.
 
-import { rememberedInTab, rememberInTab } from "../../platform/web-storage";
+import type { Version } from "../../coursework/work-database";
+import { personal, recordOf } from "../../membership/person";
+import { remembered, rememberedInTab, rememberInTab } from "../../platform/web-storage";
 import { Emitter } from "../../ui/emitter";
-import { freshStart, noteCodeSetAside } from "../../ui/progress";
 import { packagesImportedBy, serviceIn } from "../compile/packages";
 import type { EditedFile } from "../editor/files";
 import { causeOf, NewerData } from "../../platform/indexed-db";
@@ -13,20 +14,18 @@ import type { Model } from "../model";
 import { Notices } from "./notices";
 import { partOf } from "../../coursework/services";
 import { folderOf, type SourceFile } from "../../coursework/source";
-import { withGapsNote, writeArchive } from "./work";
+import { withGapsNote, writeArchive } from "../../coursework/archive";
 import { endedSitting } from "./sittings";
 import { Sync } from "./sync";
-import { leaveUnsaved, storeUnsaved, unsavedKeys } from "./unsaved";
+import { leaveUnsaved, migrateStash, readUnsaved, storeUnsaved, unsavedKey, unsavedKeys } from "./unsaved";
 import { fileOfMake } from "./whole-raft";
-import { type Backup, fromLink, stash, stashed, type Stash, type Store, type Version } from "./work-store";
+import { type Backup, fromLink, type Store } from "./work-store";
 import type { Stored, Work } from "./stored-work";
 import type { Lab } from "../../coursework/protocol";
 
-/** Changes are stored after this many milliseconds. */
-const saveAfter = 500;
 /** A failed save is retried after this many milliseconds. */
 const retryAfter = 5000;
-/** The sessionStorage key that is set until the student dismisses the notice about a link. */
+/** The personal sessionStorage key that is set until the student dismisses the notice about a link. */
 const linkNoticeKey = "tabraft/link-notice";
 /** Names the earlier version that a link has replaced. */
 const beforeLink = "before a link was opened";
@@ -36,6 +35,8 @@ export const previousWork = "Your previous work is under File, Earlier versions.
 export interface GivenFiles {
   files: readonly SourceFile[];
   gaps?: readonly number[] | undefined;
+  /** The folders whose code is not known to be the student's: see outside.ts. */
+  outside?: readonly string[] | undefined;
 }
 
 /** What the workspace needs of its tab. */
@@ -74,11 +75,13 @@ export class Workspace {
   #conflict: number | undefined;
   /** The files as they were loaded, until firstEdited has been emitted. */
   #uneditedText: string | undefined;
-  #saveTimer: ReturnType<typeof setTimeout> | undefined;
+  /** The latest save that was asked for, and the one that has yet to begin. Only one save is in flight at a time. */
+  #saving = Promise.resolve();
+  #nextSave: { always: boolean } | undefined;
+  #retryTimer: ReturnType<typeof setTimeout> | undefined;
   /** When all files were last replaced, and the notice that was shown then. */
   #replaced: Work["replaced"];
   #linked: LinkedCode = {};
-  #isStartingAfresh = false;
   #explainedSaving = false;
 
   constructor(
@@ -93,6 +96,7 @@ export class Workspace {
     );
     this.#sync = new Sync(this.#store, {
       work: () => this.#work,
+      showMarks: (marks) => model.outside.merge(marks),
       show: (files, stored) => this.#takeOver(files, stored),
       endedSitting: (stored) => endedSitting(stored, lab),
       versionsAdded: () => this.#announceVersions(),
@@ -100,6 +104,8 @@ export class Workspace {
     model.files.changed.on(() => this.#changed());
     model.runs.ended.on(() => this.#changed());
     model.gaps.changed.on(() => this.#changed());
+    model.outside.changed.on(() => this.#changed());
+    model.outside.changed.on(() => this.#drawLinkNotice());
   }
 
   get #work(): Work {
@@ -113,94 +119,79 @@ export class Workspace {
       selected: runs.selected?.test.id ?? "",
       ...(this.#replaced && { replaced: this.#replaced }),
       linked: this.#linked,
+      outside: this.model.outside.marks,
     };
   }
 
   /** Loads and shows the stored work. Resolves to true on the first visit. */
   async open(): Promise<boolean> {
-    if (rememberedInTab()[linkNoticeKey]) this.#showLinkNotice(true);
-    const isOfPreviousStudent = freshStart().codeOf !== "";
+    const { files } = this.model;
+    migrateStash();
+    this.#drawLinkNotice();
     try {
-      const left = stashed();
-      if (left) {
-        this.#show(left.work);
-        this.#sync.known = left.known;
-      }
+      // If a closed tab's edits cannot be stored, they wait for the next save.
+      for (const key of unsavedKeys()) await this.#storeUnsaved(key).catch(() => {});
       const stored = await this.#store.read();
-      this.#conflict = stored?.conflict?.id;
-      if (stored && !left) {
+      if (stored) {
         this.#show(stored);
         this.#sync.setBase(stored.files, stored);
+        this.#storedState = this.#state;
       }
-      if (left) await this.persist();
       await this.#loadVersions();
     } catch (error) {
       this.#reportStorageError(error);
     }
-    const { files } = this.model,
-      first = files.empty;
+    if (unsavedKeys().length > 0) this.#continueUnsaved();
+    const first = files.empty;
     if (first) {
       files.replace(this.lab.starts[0]!.files);
       this.#sync.setBase(files.list);
     }
-    if (unsavedKeys().length > 0) await this.persist();
+    const leftBehind = first && this.versions[0]?.leftBehind;
+    if (leftBehind) await this.restore(this.versions[0]!);
     this.#uneditedText = files.text;
     this.#isOpen = true;
-    if (await this.#startAfresh()) return true;
-    if (isOfPreviousStudent) await this.persist(); // another tab has set the code aside since it was read
-    return first;
+    this.#changed();
+    return first && !leftBehind;
+  }
+
+  /** Goes on with the edits that a closed page has left, which the database cannot take at present. */
+  #continueUnsaved(): void {
+    const left = unsavedKeys().map(readUnsaved).find(Boolean);
+    if (!left) return;
+    this.#show(left.work);
+    this.#sync.known = left.known;
   }
 
   /** Call it when the page is closed or left. There may be no time for a transaction after that. */
   unload(): void {
     this.#isOpen = false;
-    const { files } = this.model;
+    const { files } = this.model,
+      { known } = this.#sync;
     if (this.#tab.showsFolder || files.empty) return;
-    const left: Stash = { work: this.#work, known: this.#sync.known };
-    // Without a working database, which the student has been told, such copies would only pile up.
-    if (files.text !== left.known.text && !this.notices.isStorageFailing) {
-      left.known.left = { id: Math.random(), files: files.list };
-      leaveUnsaved(left);
-    }
-    stash(left);
-    if (this.#saveTimer) void this.persist();
+    const isBehind = this.#state !== this.#storedState && !this.notices.isStorageFailing;
+    if (files.text !== known.text || isBehind) leaveUnsaved({ work: this.#work, known });
   }
 
   /** Call it when the page returns from the browser's cache. */
   resume(): void {
     this.#isOpen = !this.#tab.showsFolder;
+    const { known } = this.#sync;
+    // Another tab has stored what this page had left.
+    if (known.left && remembered(unsavedKey(known)) === null) {
+      this.#sync.known = { ...known, base: known.left.files, text: writeArchive(known.left.files) };
+    }
   }
 
   /** Call it when another tab has changed localStorage. */
   async followStorage(): Promise<void> {
     if (!this.#isOpen) return;
+    this.#drawLinkNotice(); // the guest may have joined a class
     if (unsavedKeys().length > 0) await this.persist();
-    await this.#startAfresh();
-  }
-
-  /** Sets the code aside if a new student has chosen to start afresh. Resolves to true if so. */
-  async #startAfresh(): Promise<boolean> {
-    const { codeOf } = freshStart();
-    if (codeOf === "" || this.#isStartingAfresh) return false;
-    this.#isStartingAfresh = true;
-    const backup = await this.keepVersion(`by ${codeOf}, before a new student began`);
-    // Another tab may have done all this meanwhile, and the new student may be at work there.
-    if (backup === "refused" || freshStart().codeOf === "") {
-      this.#isStartingAfresh = false;
-      return false;
-    }
-    this.#replaceKept(this.lab.starts[0]!, "You have started afresh.", backup);
-    const words = `You have started afresh. The code of ${codeOf} is under File, Earlier versions.`;
-    this.notices.say(backup === "kept" ? words : "", true);
-    this.model.gaps.restore({ right: {}, chosen: 0 });
-    await this.persist(true);
-    noteCodeSetAside();
-    this.notices.setLoss(undefined); // it was about the previous student's work
-    this.#isStartingAfresh = false;
-    return true;
   }
 
   #show(work: Work): void {
+    this.model.outside.merge(work.outside);
     this.model.files.replace(work.files, work.open);
     if (work.service !== undefined) this.model.files.activate(work.service);
     this.model.runs.restore(work.results, work.selected);
@@ -209,9 +200,8 @@ export class Workspace {
     this.#linked = work.linked;
   }
 
-  /** Schedules a save. */
   #changed(): void {
-    if (!this.folder) this.#saveTimer ??= setTimeout(() => void this.persist(), saveAfter);
+    if (this.#isOpen && !this.folder) void this.persist();
   }
 
   /** Replaces all files, unless they cannot be kept as an earlier version. */
@@ -221,13 +211,24 @@ export class Workspace {
     return backup;
   }
 
-  #replaceKept({ files, gaps }: GivenFiles, words: string, backup: Backup): void {
+  #replaceKept({ files, gaps, outside = [] }: GivenFiles, words: string, backup: Backup): void {
     this.model.files.replace(files, fileOfMake(files));
     this.model.runs.clear();
     this.model.gaps.begin(gaps);
+    this.markOutside(outside, backup);
     this.#linked = {};
     this.#sayReplaced(words, backup);
     this.#showLinkNotice(false);
+  }
+
+  /** Sets the marked folders. `backup` says what has just become of the student's own code. */
+  markOutside(folders: readonly string[], backup: Backup): void {
+    this.model.outside.set(folders, backup === "kept" ? this.versions[0]!.at : 0);
+  }
+
+  /** Returns the folders of some files. */
+  foldersOf(list: readonly SourceFile[]): string[] {
+    return [...new Set(list.map(({ name }) => this.model.files.folderOf(name)))];
   }
 
   /**
@@ -235,7 +236,7 @@ export class Workspace {
    * packages that they import, but are inactive until they are opened.
    */
   async replaceRaft(
-    { files: given, gaps: known = [] }: GivenFiles,
+    { files: given, gaps: known = [], outside = [] }: GivenFiles,
     why: string,
     words: string,
     notes: readonly string[] = [],
@@ -253,7 +254,11 @@ export class Workspace {
       );
     };
     const keptGaps = folders.flatMap((folder) => gaps.stepsIn(folder).map(({ number }) => number));
-    const all = () => ({ files: [...given, ...kept()], gaps: [...known, ...keptGaps] }),
+    const marked = () => [
+      ...this.foldersOf(given).filter((folder) => outside.includes(folder)),
+      ...folders.filter((folder) => this.model.outside.folders.includes(folder)),
+    ];
+    const all = () => ({ files: [...given, ...kept()], gaps: [...known, ...keptGaps], outside: marked() }),
       backup = await this.#replace(all, why, words);
     if (backup === "refused") return backup;
     if (folders.includes(files.folder)) gaps.resume("");
@@ -278,7 +283,8 @@ export class Workspace {
     const others = () =>
       this.#tab.editedFiles().filter(({ name }) => !folders.includes(this.model.files.folderOf(name)));
     const remove = async () => {
-      const rest = () => ({ files: others(), gaps: this.model.gaps.kept.known });
+      const outside = this.model.outside.folders.filter((folder) => !folders.includes(folder));
+      const rest = () => ({ files: others(), gaps: this.model.gaps.kept.known, outside });
       const linked = this.#linked;
       await this.#replace(rest, `with ${list}`, `The files in ${list} were removed.`);
       this.#linked = linked;
@@ -310,7 +316,11 @@ export class Workspace {
       isGiven = (folder: string) => given.files.some(({ name }) => files.folderOf(name) === folder),
       replaced = ["", ...files.present.filter(isGiven)];
     const why = replaced.every((folder) => folder in linked) ? fromLink : beforeLink,
-      backup = await this.replaceRaft(given, why, "This code came from a link.");
+      backup = await this.replaceRaft(
+        { ...given, outside: this.foldersOf(given.files) },
+        why,
+        "This code came from a link.",
+      );
     if (backup === "kept") {
       this.#linked = withLink(linked, replaced, files, this.versions.find((version) => version.why === why)!.at);
       this.#sayKept("", this.#servicesBesides(given.files));
@@ -326,36 +336,61 @@ export class Workspace {
   }
 
   /** Brings back the student's own code in each folder that links have replaced. */
-  async #undoLink(): Promise<void> {
+  #undoLink(): Promise<void> {
+    // An older version of this page kept no record of its link.
+    const own = Object.entries(this.#linked).map(([folder, { own }]) => [folder, own] as const);
+    const unrecorded = this.versions.find(({ why }) => why === beforeLink)?.at ?? -1;
+    return this.#bringBack({ "": unrecorded, ...Object.fromEntries(own) });
+  }
+
+  /** Replaces some folders by what earlier versions have in them. `own` is as in Marks. */
+  async #bringBack(own: Readonly<Record<string, number>>): Promise<void> {
     const { files, gaps } = this.model,
-      linked = this.#linked,
-      own: SourceFile[] = [],
-      known: number[] = [];
-    for (const folder of new Set(["", ...Object.keys(linked)])) {
-      // An older version of this page kept no record of its link.
-      const isOwn = ({ at, why }: Version) => (linked[folder] ? at === linked[folder].own : why === beforeLink),
-        version = this.versions.find(isOwn);
-      if (!version) return this.notices.say("That version is no longer among File, Earlier versions.");
-      const earlier = await this.#filesOf(version);
+      restored: SourceFile[] = [],
+      known: number[] = [],
+      outside = this.model.outside.folders.filter((folder) => !(folder in own));
+    for (const [folder, time] of Object.entries(own).filter(([one]) => one === "" || files.services.includes(one))) {
+      const version = this.versions.find(({ at }) => at === time);
+      if (time !== 0 && !version) return this.notices.say("That version is no longer among File, Earlier versions.");
+      const earlier = version ? await this.#filesOf(version) : [];
       if (!earlier) return;
-      own.push(...earlier.filter(({ name }) => !linked[folder] || files.folderOf(name) === folder));
-      known.push(...(version.gaps ?? []));
+      const inFolder = earlier.filter(({ name }) => files.folderOf(name) === folder);
+      restored.push(...(inFolder.length > 0 ? inFolder : (this.lab.services[folder] ?? this.lab.starts[0]!).files));
+      known.push(...(version?.gaps ?? []));
+      if (version?.outside?.includes(folder)) outside.push(folder);
     }
-    const restored = new Set(own.map(({ name }) => files.folderOf(name))),
-      others = files.list.filter(({ name }) => !restored.has(files.folderOf(name)));
-    for (const folder of files.present.filter((folder) => !restored.has(folder)))
+    const others = files.list.filter(({ name }) => !(files.folderOf(name) in own));
+    for (const folder of ["", ...files.present].filter((folder) => !(folder in own)))
       known.push(...gaps.stepsIn(folder).map(({ number }) => number));
-    await this.#restoreFiles({ files: [...own, ...others], gaps: known });
+    await this.#restoreFiles({ files: [...restored, ...others], gaps: known, outside });
+  }
+
+  #showLinkNotice(shown: boolean): void {
+    rememberInTab(personal(linkNoticeKey), shown ? "shown" : "");
+    this.#drawLinkNotice();
   }
 
   /** A link replaces the work without asking, so neither another notice nor a reload removes this one. */
-  #showLinkNotice(shown: boolean): void {
+  #drawLinkNotice(): void {
+    const { outside } = this.model;
+    const dismiss = () => this.#showLinkNotice(false);
+    if (recordOf() && outside.folders.length > 0) {
+      const claim = () => {
+        outside.set([]);
+        dismiss();
+      };
+      this.notices.sayOfLink(
+        "This code was opened from elsewhere, so it counts as your progress only if you say that it is yours.",
+        { label: "This is my work", run: claim },
+        { label: "Back to my code", run: () => this.#bringBack(outside.marks!.own) },
+      );
+      return;
+    }
     this.notices.sayOfLink(
-      shown ? `This code came from a link. ${previousWork}` : "",
+      rememberedInTab()[personal(linkNoticeKey)] ? `This code came from a link. ${previousWork}` : "",
       { label: "Restore it", run: () => this.#undoLink() },
-      { label: "Dismiss", run: () => this.#showLinkNotice(false) },
+      { label: "Dismiss", run: dismiss },
     );
-    rememberInTab(linkNoticeKey, shown ? "shown" : "");
   }
 
   /** Adds a service beside the other files. */
@@ -389,6 +424,7 @@ export class Workspace {
     if (backup === "refused") return backup;
     this.#putService(folder, this.lab.services[folder]!.files);
     for (const test of this.model.runs.ofService(folder)) test.clear();
+    this.model.outside.set(this.model.outside.folders.filter((marked) => marked !== folder));
     this.#sayReplaced(`Part ${part} was reset.`, backup);
     return backup;
   }
@@ -419,7 +455,7 @@ export class Workspace {
   }
 
   async #addVersion(version: Version): Promise<void> {
-    await this.#store.addVersion({ ...version, gaps: this.model.gaps.kept.known });
+    await this.#store.addVersion({ ...version, gaps: this.model.gaps.kept.known, outside: this.model.outside.folders });
     this.stored.emit("version");
     await this.#loadVersions();
   }
@@ -441,7 +477,7 @@ export class Workspace {
 
   async restore(version: Version): Promise<void> {
     const files = await this.#filesOf(version);
-    if (files) await this.#restoreFiles({ files, gaps: version.gaps });
+    if (files) await this.#restoreFiles({ files, gaps: version.gaps, outside: version.outside });
   }
 
   async #restoreFiles(given: GivenFiles): Promise<void> {
@@ -469,14 +505,25 @@ export class Workspace {
 
   /** The work apart from its files, for noticing whether it has changed. */
   get #state(): string {
-    const { files, runs, gaps } = this.model;
-    return JSON.stringify([files.open, files.service, runs.results, runs.selected?.test.id, gaps.kept]);
+    const { files, runs, gaps, outside } = this.model;
+    return JSON.stringify([files.open, files.service, runs.results, runs.selected?.test.id, gaps.kept, outside.marks]);
   }
 
   /** Takes over other tabs' changes, and saves the work if it has changed or `always` is true. */
-  async persist(always = false): Promise<void> {
-    clearTimeout(this.#saveTimer);
-    this.#saveTimer = undefined;
+  persist(always = false): Promise<void> {
+    if (!this.#nextSave) {
+      const next = (this.#nextSave = { always });
+      this.#saving = this.#saving.then(() => {
+        this.#nextSave = undefined;
+        return this.#save(next.always);
+      });
+    }
+    this.#nextSave.always ||= always;
+    return this.#saving;
+  }
+
+  async #save(always: boolean): Promise<void> {
+    clearTimeout(this.#retryTimer);
     const { files } = this.model,
       state = this.#state;
     if (this.#tab.showsFolder || files.empty) return;
@@ -489,7 +536,6 @@ export class Workspace {
       // If a closed tab's edits cannot be stored, they wait for the next save, and do not hold up this one.
       for (const key of unsavedKeys()) await this.#storeUnsaved(key).catch(() => {});
       const saved = await save().catch(save); // the transaction of a frozen page is aborted
-      if (this.#isOpen) stash(null); // unless the page is unloading, the stash is obsolete now
       if (!saved) return;
       this.#storedState = state;
       this.stored.emit("work");
@@ -500,7 +546,7 @@ export class Workspace {
       this.#sayConflict(saved);
     } catch (error) {
       this.#reportStorageError(error);
-      this.#saveTimer ??= setTimeout(() => void this.persist(true), retryAfter);
+      this.#retryTimer = setTimeout(() => void this.persist(true), retryAfter);
     }
   }
 

@@ -3,21 +3,74 @@
 
 import { setMaxListeners } from "node:events";
 import { setImmediate as settle } from "node:timers/promises";
-import type { Store, Version } from "../../../src/lab/workspace/work-store";
+import type { Version } from "../../../src/coursework/work-database";
+import { personal } from "../../../src/membership/person";
+import type { Store } from "../../../src/lab/workspace/work-store";
 import type { Stored } from "../../../src/lab/workspace/stored-work";
 
 /** The characters that Chromium lets a site keep in localStorage. */
 const storageQuota = 5 << 20;
 
+/** A change of localStorage. A value of null deletes the key. */
+type Write = [key: string, value: string | null];
+
+/** A person's database in the lab. */
+interface LabDatabase {
+  work?: Stored | undefined;
+  versions: Version[];
+}
+
 /** What a browser keeps when its page closes. */
 export class Browser {
-  readonly localStorage = newStorage();
+  readonly localStorage = newStorage((write) => this.#latePages.forEach((unseen) => unseen.push(write)));
   readonly sessionStorage = newStorage();
-  work: Stored | undefined;
-  versions: Version[] = [];
+  readonly databases = new Map<string, LabDatabase>();
+  /** The writes that each late page has yet to see. */
+  #latePages = new Map<Page, Write[]>();
 
   /** `skew` is the error of the computer's clock, in milliseconds. */
   constructor(public skew = 0) {}
+
+  /** Returns a database, by default that of the first person. */
+  database(name = "tabraft-work"): LabDatabase {
+    if (!this.databases.has(name)) this.databases.set(name, { versions: [] });
+    return this.databases.get(name)!;
+  }
+
+  /**
+   * Gives a page its own copy of localStorage, as Chromium does. The page's writes are stored at once, and the other
+   * pages' writes reach it only in catchUp.
+   */
+  makeLate(page: Page): void {
+    if (this.#latePages.has(page)) return;
+    const copy = newStorage((write) => {
+      apply(this.localStorage, write);
+      // The page's own write has replaced the earlier ones of that key.
+      this.#latePages.set(
+        page,
+        this.#latePages.get(page)!.filter(([key]) => key !== write[0]),
+      );
+    });
+    page.localStorage = Object.assign(copy, this.localStorage);
+    this.#latePages.set(page, []);
+  }
+
+  /** Lets a late page see a share of the writes that it has missed. After all of them, it is no longer late. */
+  catchUp(page: Page, share = 1): void {
+    const unseen = this.#latePages.get(page) ?? [];
+    for (const [key, value] of unseen.splice(0, Math.floor(share * unseen.length))) {
+      if (value === null) delete page.localStorage[key];
+      else page.localStorage[key] = value;
+    }
+    if (share < 1) return;
+    this.#latePages.delete(page);
+    page.localStorage = this.localStorage;
+  }
+}
+
+function apply(storage: Storage, [key, value]: Write): void {
+  if (value === null) storage.removeItem(key);
+  else storage.setItem(key, value);
 }
 
 /** One load of a page. It is also that page's `window`. */
@@ -29,14 +82,20 @@ export class Page extends EventTarget {
   });
   readonly setTimeout = setTimeout;
   isOpen = true;
+  localStorage: Storage;
 
-  constructor(readonly browser: Browser) {
+  constructor(
+    readonly browser: Browser,
+    readonly sessionStorage = browser.sessionStorage,
+  ) {
     super();
+    this.localStorage = browser.localStorage;
   }
 
   close(): void {
     this.dispatchEvent(new Event("pagehide"));
     this.isOpen = false;
+    this.browser.catchUp(this);
   }
 }
 
@@ -89,8 +148,9 @@ export function startBrowsers(): void {
   const ofPage = {
     window: () => current,
     document: () => current.document,
-    localStorage: () => current.browser.localStorage,
-    sessionStorage: () => current.browser.sessionStorage,
+    localStorage: () => current.localStorage,
+    sessionStorage: () => current.sessionStorage,
+    indexedDB: () => ({ deleteDatabase: (name: string) => (current.browser.databases.delete(name), {}) }),
   };
   for (const [name, get] of Object.entries(ofPage))
     Object.defineProperty(globalThis, name, { get, configurable: true });
@@ -107,21 +167,26 @@ export function startBrowsers(): void {
   performance.now = () => now;
 }
 
-/** The lab's database in the browser of the page that is running. */
+const ownDatabase = () => current.browser.database(personal("tabraft-work"));
+
+/** The lab's database of the person whose page is running. */
 export const storeInMemory: Store = {
-  read: async () => structuredClone(current.browser.work),
+  read: async () => structuredClone(ownDatabase().work),
   update: async (change) => {
-    const { browser } = current;
-    const changed = structuredClone(change(structuredClone(browser.work)));
-    browser.work = changed?.work ?? browser.work;
-    browser.versions.unshift(...(changed?.versions ?? []));
+    const database = ownDatabase();
+    const changed = structuredClone(change(structuredClone(database.work)));
+    database.work = changed?.work ?? database.work;
+    database.versions.unshift(...(changed?.versions ?? []));
   },
-  versions: async () => [...current.browser.versions],
-  addVersion: async (version) => void current.browser.versions.unshift(version),
+  versions: async () => [...ownDatabase().versions],
+  addVersion: async (version) => {
+    const { versions } = ownDatabase();
+    versions.unshift({ ...version, at: Math.max(version.at, (versions[0]?.at ?? 0) + 1) });
+  },
 };
 
 /** As in a real Storage, the items are the object's own properties. */
-function newStorage(): Pick<Storage, "getItem" | "setItem" | "removeItem"> {
+export function newStorage(written = (_: Write): void => undefined): Storage {
   const lengthWith = (key: string, value: string) =>
     Object.entries({ ...items, [key]: value }).reduce((sum, item) => sum + item[0].length + item[1].length, 0);
   const methods = {
@@ -129,8 +194,13 @@ function newStorage(): Pick<Storage, "getItem" | "setItem" | "removeItem"> {
     setItem: (key: string, value: string) => {
       if (lengthWith(key, value) > storageQuota) throw new Error("the quota is exceeded");
       items[key] = value;
+      written([key, value]);
     },
-    removeItem: (key: string) => void delete items[key],
+    removeItem: (key: string) => {
+      if (!Object.hasOwn(items, key)) return;
+      delete items[key];
+      written([key, null]);
+    },
   };
   const items: Record<string, string> = Object.create(methods) as Record<string, string>;
   return items as unknown as Storage;

@@ -3,28 +3,29 @@
 
 import {
   answer,
+  beginPaper,
   collectPaper,
   handIn,
+  hasBegunQuiz,
   newPaper,
   storedPaper,
-  storePaper,
   type Paper,
 } from "../../../src/membership/paper";
+import { classOf, isChosen } from "../../../src/membership/person";
 import { liveQuiz } from "../../../src/membership/quiz";
 import { countCorrect } from "../../../src/membership/result";
-import { remembered } from "../../../src/platform/web-storage";
 import { fromBase64, toBase64, toLink } from "../../../src/ui/bytes";
 import { Emitter } from "../../../src/ui/emitter";
 import { noted, progress } from "../../../src/ui/progress";
 import { Activities } from "../../../src/class/teacher/activities";
 import { Classroom } from "../../../src/class/teacher/classroom";
 import { Cipher, codeOf, idOf, keysOf, readKey, roomOf, withSender } from "../../../src/class/net/crypto";
-import { joinClass, memberOf } from "../../../src/class/student/enrollment";
-import { classKey } from "../../../src/membership/entry";
+import { arrive } from "../../../src/class/student/enrollment";
+import { memberOf } from "../../../src/class/student/memberships";
 import { progressValues, type Member } from "../../../src/class/model/member";
 import { addClass, readClass, storedClass, writeClass } from "../../../src/class/teacher/storage";
-import { deliverUnsent } from "../../../src/class/student/unsent";
-import { Browser, inPage, now, Page, runUntil, startBrowsers } from "./browsers";
+import { deliverForOthers } from "../../../src/class/student/unsent";
+import { Browser, inPage, newStorage, now, Page, runUntil, startBrowsers } from "./browsers";
 
 /** The teacher's two classes. */
 export const sections = [1, 5].map((byte) => {
@@ -70,6 +71,12 @@ const questions = [..."abcdefgh"].map((kind) => {
   return { kind, story: { servers: [], events: [], end: 0 }, text: "", choices: ["yes", "no"], right: 0, why: "" };
 });
 
+/** All papers have the same questions, so these pages need no database for them. */
+export function paperInStorage(): Paper | undefined {
+  const stored = storedPaper();
+  return stored && { ...stored, questions };
+}
+
 export class Lecture {
   readonly teachers: TeacherTab[] = [];
   readonly students: StudentTab[] = [];
@@ -93,12 +100,13 @@ export class Lecture {
 abstract class Tab {
   page: Page;
   isOnline = true;
+  #sessionStorage = newStorage();
 
   constructor(
     readonly lecture: Lecture,
     readonly browser: Browser,
   ) {
-    this.page = new Page(browser);
+    this.page = new Page(browser, this.#sessionStorage);
   }
 
   /** Runs a function in this tab. */
@@ -108,7 +116,7 @@ abstract class Tab {
 
   reload(): void {
     this.run(() => this.page.close());
-    this.page = new Page(this.browser);
+    this.page = new Page(this.browser, this.#sessionStorage);
     this.run(() => this.load());
   }
 
@@ -202,9 +210,9 @@ export class StudentTab extends Tab {
   }
 
   protected load(): void {
-    const code = remembered(classKey) ?? "";
+    const code = isChosen() ? classOf() : "";
     this.member = memberOf(code);
-    this.paper = storedPaper();
+    this.paper = paperInStorage();
     this.lecture.connections = this.lecture.connections.filter(({ tab }) => tab !== this);
     const { membership } = this.member;
     const section = sections.find((one) => one.code === code)!;
@@ -247,7 +255,7 @@ export class StudentTab extends Tab {
         return openSocket(protocol);
       },
     });
-    deliverUnsent(section.code, section.publicKey, this.member);
+    deliverForOthers(section.code);
     for (const welcome of welcomes) welcome();
   }
 
@@ -281,7 +289,7 @@ export class StudentTab extends Tab {
 
   /** Asks for a new paper, as the lab does whenever it is sent to a quiz. */
   takeNewPaper(): void {
-    this.paper = this.run(() => storePaper(newPaper(questions, false)));
+    this.paper = this.run(() => (hasBegunQuiz() ? paperInStorage() : beginPaper(newPaper(questions, false))));
     this.tookPaper.emit();
   }
 
@@ -312,7 +320,9 @@ export class OwnTab extends StudentTab {
 
   /** Opens the link of "Continue on another device". */
   openOwnLink(): void {
-    this.run(() => joinClass(this.identity.section.publicKey, this.identity.secretKey));
+    this.run(() =>
+      arrive({ teacher: this.identity.section.publicKey, secret: this.identity.secretKey }, { isSole: true }),
+    );
     this.reload();
   }
 }

@@ -1,7 +1,7 @@
 // Seeded histories of two classes in which every copy can be stale. For the first class, the teacher has two tabs on
 // one laptop, and a second laptop. Two students each have two tabs on one device, and a second device. Further students
-// of both classes share a computer. Pages reload and go offline, old files are opened, and messages are late, lost or
-// repeated.
+// of both classes share a computer, whose tabs learn late of each other's writes. Pages reload and go offline,
+// old files are opened, and messages are late, lost or repeated.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -139,7 +139,7 @@ class History {
       () => noteLab({ passed: [`Test${this.#below(5)}`], service: this.#below(24) }),
     ]);
     tab.run(action);
-    const { quizResult, service } = tab.run(progress);
+    const { quizResult, service } = tab.run(() => progress());
     const result = readResult(quizResult);
     if (result) this.versions.push({ ...result, id });
     this.serviceTests.set(id, Math.max(service, this.serviceTests.get(id) ?? 0));
@@ -160,7 +160,7 @@ class History {
   }
 
   /** The teacher carries the files between the laptops, and all pages reconnect. */
-  settle(): void {
+  async settle(): Promise<void> {
     const { teachers, students } = this.lecture;
     const exchangeFiles = () => {
       for (const section of sections) {
@@ -173,7 +173,7 @@ class History {
     for (const tab of [...teachers, ...students]) tab.isOnline = true;
     exchangeFiles();
     for (const tab of students) tab.send();
-    this.shared.settle();
+    await this.shared.settle();
     this.lecture.deliverAll();
     exchangeFiles();
     this.check();
@@ -213,7 +213,7 @@ for (let seed = firstSeed; seed < firstSeed + histories; seed++) {
   test(`history ${seed} loses and misplaces no achievement, and all orders give the same board`, async () => {
     const history = new History(random(seed));
     for (let n = 0; n < steps; n++) await history.step();
-    history.settle();
+    await history.settle();
     for (const section of sections) assertSettled(history, section);
   });
 }

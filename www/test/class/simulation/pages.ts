@@ -1,7 +1,6 @@
 // The pages of the teacher and of the students. They connect the product's models as teacher.ts, student.ts and lab.ts
 // do, but draw nothing, and send their messages without encryption.
 
-import { remembered } from "../../../src/platform/web-storage";
 import { Navigation } from "../../../src/lab/gaps/navigation";
 import { recordProgress } from "../../../src/lab/gaps/progress";
 import type { Workspace } from "../../../src/lab/workspace/workspace";
@@ -12,8 +11,9 @@ import { studentsOf, type Student } from "../../../src/class/model/board";
 import type { Classroom } from "../../../src/class/teacher/classroom";
 import { courseOf, isInLab } from "../../../src/class/model/course";
 import { idOf, keysOf, readKey } from "../../../src/class/net/crypto";
-import { arrivalIn, identify, joinClass, leaveClass, memberOf } from "../../../src/class/student/enrollment";
-import { classKey } from "../../../src/membership/entry";
+import { arrive, leaveClass, newcomer } from "../../../src/class/student/enrollment";
+import { memberOf, nameOf } from "../../../src/class/student/memberships";
+import { classOf, pagePerson, people } from "../../../src/membership/person";
 import { getValue } from "../../../src/class/model/facts";
 import { progressValues, type Member, type TeacherMessage } from "../../../src/class/model/member";
 import { Roster } from "../../../src/class/model/roster";
@@ -86,12 +86,6 @@ interface Connection {
   deliver(message: TeacherMessage): void;
 }
 
-/** The person at a computer, who answers the dialogs of its page. */
-export interface User {
-  name: string;
-  startsAfresh: boolean;
-}
-
 /** A computer or a phone, with one tab. Its methods are called in its page, except for open. */
 export class Device {
   page: Page;
@@ -99,7 +93,8 @@ export class Device {
   lab: Workspace | undefined;
   /** The lesson or the gap in the page's address. */
   place = "lesson 1";
-  user: User = { name: "", startsAfresh: false };
+  /** The name of the person at the computer, who answers the dialogs of its page. */
+  user = "";
   /** The gap that the lab's address names, until the lab has gone there. */
   #link = "";
   #loads = 0;
@@ -114,12 +109,13 @@ export class Device {
 
   /** Opens the link to the class. */
   join(): void {
-    joinClass(this.teacher.publicKey);
+    const who = people().find((person) => nameOf(person) === this.user)?.id ?? newcomer;
+    arrive({ teacher: this.teacher.publicKey }, { who });
     this.open("lesson 1");
   }
 
   leave(): void {
-    leaveClass(remembered(classKey)!);
+    leaveClass(pagePerson());
     this.open(this.place);
   }
 
@@ -155,16 +151,10 @@ export class Device {
   }
 
   #startClassScript(): void {
-    const code = remembered(classKey);
+    const code = classOf();
     if (!code) return;
-    const arrival = arrivalIn(code);
-    if (arrival) {
-      const { name, startsAfresh } = this.user;
-      identify(code, { isStudent: arrival.student === name, startsAfresh, claims: !startsAfresh });
-      return this.open(this.place);
-    }
     const member = memberOf(code);
-    if (member.membership?.unnamed) member.rename(this.user.name);
+    if (member.membership?.unnamed) member.rename(this.user);
     this.#connect(member);
   }
 

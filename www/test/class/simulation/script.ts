@@ -24,7 +24,7 @@ const weights = {
   "closes the page": 1,
   "leaves the class": 1,
 };
-const arrivals = ["joins again", "is new, and starts afresh", "is new, and keeps the work"] as const;
+const arrivals = ["joins again", "is new"] as const;
 export type Action =
   keyof typeof weights | (typeof arrivals)[number] | "joins on a phone" | "joins" | "reopens the page";
 

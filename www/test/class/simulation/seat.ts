@@ -47,7 +47,7 @@ export class Person {
   }
 }
 
-/** The work that belongs to a browser. */
+/** The work of the seat's latest student. */
 class Work {
   /** What this browser counts as done at present. */
   done = new Set<string>();
@@ -88,8 +88,7 @@ export class Seat {
     const isFree = state === "left" || state === "closed";
     if (state === "absent" && (action === "joins" || action === "joins on a phone")) this.#join("new");
     else if (isFree && action === "joins again") this.#join("same");
-    else if (isFree && action === "is new, and keeps the work") this.#join("new");
-    else if (isFree && action === "is new, and starts afresh") this.#join("afresh");
+    else if (isFree && action === "is new") this.#join("new");
     else if (state === "closed" && action === "reopens the page") this.#reload();
     else if (state !== "here") return;
     else if (action === "reloads") this.#reload();
@@ -132,12 +131,12 @@ export class Seat {
     return this.device.isLaptop || !isInLab(place);
   }
 
-  #join(who: "same" | "new" | "afresh"): void {
-    if (who === "afresh") this.#work = new Work();
-    if (who !== "same")
+  #join(who: "same" | "new"): void {
+    if (who === "new") {
+      this.#work = new Work();
       this.people.push(new Person(`Student ${this.number}${"abcdefghijklmnopqrstuvwxyz"[this.people.length]}`));
-    for (const done of this.#work.done) this.#person.done.add(done);
-    this.device.user = { name: this.#person.name, startsAfresh: who === "afresh" };
+    }
+    this.device.user = this.#person.name;
     this.device.join();
     [this.#state, this.#followedAt] = ["here", -1];
     this.#enter(this.#takeOrder() ?? "lesson 1");

@@ -1,16 +1,26 @@
-// A computer that students of both classes use in turn, as do people who join no class. They answer its questions
-// truthfully, or not at all. It keeps its own record of who has done what, against which it checks the boards.
+// A computer that students of both classes use in turn, as do guests. They answer its questions truthfully, or not at
+// all, and leave their tabs open. Those tabs learn late of each other's writes, and go on with what they had begun.
+//
+// It keeps its own record of who has done what, and checks this over the whole history: each piece of work is seen by,
+// and credited to, only the person who was chosen when it was made, and none is lost.
 
 import assert from "node:assert/strict";
 
-import { noteLab, noteLesson, progress } from "../../../src/ui/progress";
 import type { Student } from "../../../src/class/model/board";
-import { arrivalIn, identify, joinClass, leaveClass, typeCode } from "../../../src/class/student/enrollment";
-import { unownedWork } from "../../../src/class/student/ownership";
-import { storedPaper } from "../../../src/membership/paper";
+import { arrive, asGuest, leaveClass, newcomer, nextQuestion, signOut } from "../../../src/class/student/enrollment";
+import type { Answers, Question } from "../../../src/class/student/enrollment";
+import { nameOf, recordProgressOf } from "../../../src/class/student/memberships";
+import { classesOf, hasUnsentWork } from "../../../src/class/student/unsent";
+import { recordProgress } from "../../../src/lab/gaps/progress";
+import type { Store } from "../../../src/lab/workspace/work-store";
+import type { Workspace } from "../../../src/lab/workspace/workspace";
+import { classOf, currentPerson, forgetChoice, pagePerson } from "../../../src/membership/person";
+import { deleteRemovedData, removePerson } from "../../../src/membership/removal";
 import { countCorrect, readResult, type Result } from "../../../src/membership/result";
-import { Browser } from "./browsers";
-import { sections, StudentTab, type Lecture, type Section } from "./lecture";
+import { noteLesson, progress } from "../../../src/ui/progress";
+import { Browser, later, storeInMemory } from "./browsers";
+import { paperInStorage, sections, StudentTab, type Lecture, type Section } from "./lecture";
+import { newWorkspace } from "./small-lab";
 
 const [monday, tuesday] = sections as [Section, Section];
 const visits = [
@@ -20,202 +30,287 @@ const visits = [
   { name: "Fay", section: monday },
   { name: "Fay", section: tuesday },
 ];
-type Visit = (typeof visits)[number];
 
-/** What a person does with the question who they are. Escape leaves it open, and the person turns to an older tab. */
-type Reaction = "answers" | "declines" | "presses Escape";
+/** A transaction takes so long that a page often closes during one. */
+const slowStore: Store = {
+  ...storeInMemory,
+  update: (change) => new Promise((done) => setTimeout(done, 4000)).then(() => storeInMemory.update(change)),
+};
 
-/** A lesson or a gap. Each is done only once, so a row that has it shows whose work it is. */
-interface Work {
-  name: string;
-  /** The class whose board must get it. It is unset while the work has no owner. */
+/** Somebody who can be chosen at the computer. A guest has no name, and gets that of a newcomer who claims the work. */
+class Account {
+  name = "";
   section: Section | undefined;
-  /** How its author had come to the computer. */
-  way: string;
+  isRemoved = false;
 }
 
-const workIn = ({ lessons, gaps }: Pick<Student, "lessons" | "gaps">) => [
-  ...lessons.map((lesson) => `lesson ${lesson}`),
-  ...gaps.map((gap) => `gap ${gap}`),
-];
+/** A lesson or a file. Each is done only once, so whoever has it shows whose work it is. */
+interface Work {
+  account: Account;
+  /** Who has really done it. For a guest's work, that differs from the account's name. */
+  author: string;
+  /** The class whose board must get it. */
+  section: Section | undefined;
+}
+
+class SharedTab extends StudentTab {
+  /** Who was chosen when the page was loaded, unless the page still asks that. */
+  account: Account | undefined;
+  author = "";
+  lab: Workspace | undefined;
+  /** Whether another tab has done work for the same account, of which this one has not heard. */
+  lacksOwnWork = false;
+
+  override reload(): void {
+    super.reload();
+    [this.lab, this.lacksOwnWork] = [undefined, false];
+    this.run(deleteRemovedData);
+  }
+
+  /** Runs a function once the lab is open. */
+  inLab(action: (lab: Workspace) => void): void {
+    later(this.page, 0, async () => {
+      const lab = this.lab ?? newWorkspace(slowStore);
+      if (!this.lab) await lab.open().then(() => recordProgress(lab.model));
+      action((this.lab = lab));
+    });
+  }
+
+  get visibleWork(): string[] {
+    const files = this.lab?.model.files.list.map(({ name }) => name).filter((name) => name !== "raft.go") ?? [];
+    return [...this.run(() => progress().lessons).map((lesson) => `lesson ${lesson}`), ...files];
+  }
+}
 
 export class SharedComputer {
-  /** The present student uses the first tab. The other one is left over, and may belong to anybody. */
-  readonly tabs: StudentTab[];
-  /** This tab was opened before anybody joined, and never learns of a class. */
-  readonly #olderTab: StudentTab;
-  /** The student whom the browser knows to be there. */
-  #visit: Visit | undefined;
-  /** Who is really there, and how they have come. */
-  #person = { name: "a stranger", way: "before any class" };
+  /** Somebody is at the first tab. The others are left over, and may belong to anybody. */
+  readonly tabs: SharedTab[];
+  readonly #browser = new Browser();
+  #accounts: Account[] = [];
+  #guest = new Account();
   /** What has really happened: whose each row, paper and piece of work is, and each version of a paper. */
-  #rows = new Map<string, string>();
-  #papers = new Map<number | undefined, string>();
+  #rows = new Map<string, Account>();
+  #papers = new Map<number | undefined, Account>();
   #work = new Map<string, Work>();
-  #versions: (Visit & { result: Result })[] = [];
-  /** The classes whose link this browser has opened, and the student who joined last. */
-  #known = new Set<Section>();
-  #lastUser = "";
+  #versions: { account: Account; section: Section; result: Result }[] = [];
+  #count = 0;
 
   constructor(
     readonly lecture: Lecture,
     readonly pick: <T>(all: readonly T[]) => T,
   ) {
-    const browser = new Browser();
-    this.#olderTab = new StudentTab(lecture, browser);
-    this.#olderTab.reload();
-    this.tabs = [new StudentTab(lecture, browser), new StudentTab(lecture, browser)];
+    this.tabs = [0, 1, 2].map(() => new SharedTab(lecture, this.#browser));
     for (const tab of this.tabs) {
       tab.tookPaper.on(() => this.checkBrowser());
       tab.reload();
+      [tab.account, tab.author] = [this.#guest, "a stranger"];
     }
   }
 
   step(): void {
-    const [tab, other] = this.tabs as [StudentTab, StudentTab];
-    const reaction = this.pick<Reaction>(["answers", "answers", "answers", "declines", "presses Escape"]);
-    const arrive = () => this.#arrive(this.pick(visits), reaction);
-    const type = () => this.#typeCodeWithoutTeacher(this.pick(visits), reaction);
-    if (!this.#visit) return this.pick([arrive, arrive, type, () => this.#doWork(tab), () => this.#doWork(tab)])();
+    const [tab, ...others] = this.tabs as [SharedTab, ...SharedTab[]];
+    for (const other of others) this.#browser.makeLate(other.page);
+    const { name, section } = this.pick(visits);
     const answer = () => tab.answerOne(this.pick([0, 1, 2, 3, 4, 5, 6, 7]));
-    this.pick<() => unknown>([
-      arrive,
-      type,
-      () => this.#leave(),
+    const ofAnybody = [
+      () => this.#arrive(name, section),
+      () => this.#arrive(name, section),
+      () => this.#arrive(name, section, "declines"),
+      () => this.#arrive(name, undefined),
+      () => this.#walkAway(section),
       () => this.#doWork(tab),
-      () => this.#doWork(this.#olderTab),
+      () => this.#doWork(tab),
+      () => this.#doWork(this.pick(others)),
+    ];
+    const ofStudent = [
+      () => this.#goAway(this.pick(["signs out", "leaves the class", "removes the work"] as const)),
       () => (tab.takeNewPaper(), answer()),
       () => (tab.takeNewPaper(), answer()),
       () => tab.handIn(),
-      () => (tab.isOnline = other.isOnline = !tab.isOnline),
-      () => this.pick(this.tabs).reload(),
-    ])();
-    if (this.pick([true, false])) other.notifyStored(); // otherwise it is frozen
+      () => this.tabs.forEach((one) => (one.isOnline = !others.at(-1)!.isOnline)),
+      () => tab.reload(),
+    ];
+    this.pick([...ofAnybody, ...(tab.account?.section ? ofStudent : [])])();
+    for (const other of this.tabs.slice(1)) this.#catchUp(other, this.pick([0, 0, 0, 0.3, 0.7, 1]));
   }
 
-  #typeCodeWithoutTeacher(visit: Visit, reaction: Reaction): void {
-    const key = this.tabs[0]!.run(() => typeCode(visit.section.code));
-    assert.equal(key !== undefined, this.#known.has(visit.section), "a known class's code needs the teacher");
-    if (key) return this.#arrive(visit, reaction);
-    this.#visit = undefined;
-    this.#person = { name: visit.name, way: "after typing a code in vain" };
+  /** Delivers some of the other tabs' writes. A page reloads when it learns that its person or class has changed. */
+  #catchUp(tab: SharedTab, share: number): void {
+    if (share === 0) return;
+    this.#browser.catchUp(tab.page, share);
+    if (share === 1) tab.lacksOwnWork = false;
+    const code = tab.student?.section.code ?? "";
+    if (tab.account && tab.run(() => currentPerson() === pagePerson() && classOf() === code)) return tab.notifyStored();
+    if (!tab.account) return;
+    tab.run(forgetChoice); // otherwise this record would have to know who was chosen in the tab before
+    tab.reload();
+    tab.account = undefined;
   }
 
-  #arrive(visit: Visit, reaction: Reaction): void {
-    const { name, section } = visit;
-    const tab = this.tabs.reverse()[0]!;
-    tab.run(() => joinClass(section.publicKey));
-    this.#known.add(section);
-    const isAsked = tab.run(() => arrivalIn(section.code)) !== undefined;
-    if (isAsked && reaction !== "answers") {
-      if (reaction === "declines") tab.run(() => leaveClass(section.code));
-      tab.reload();
-      this.#visit = undefined;
-      this.#person = { name, way: `by somebody who ${reaction}` };
+  /** Opens a new page, in place of the oldest one. */
+  #newPage(): SharedTab {
+    const tab = this.tabs.pop()!;
+    this.#browser.makeLate(this.tabs[0]!.page);
+    this.tabs.unshift(tab);
+    tab.run(forgetChoice);
+    tab.reload();
+    tab.account = undefined;
+    return tab;
+  }
+
+  /** Somebody opens a class's link, and goes away without an answer. */
+  #walkAway({ publicKey }: Section): void {
+    const tab = this.#newPage();
+    const before = JSON.stringify(this.#browser.localStorage);
+    tab.run(() => nextQuestion({ teacher: publicKey }, {}));
+    assert.equal(JSON.stringify(this.#browser.localStorage), before, "a question has changed the storage");
+  }
+
+  /** Somebody opens the link of a class, or without one a bookmark. */
+  #arrive(name: string, section: Section | undefined, reaction: "joins" | "declines" = "joins"): void {
+    const tab = this.#newPage();
+    const invitation = section && { teacher: section.publicKey };
+    let account = this.#accounts.find((one) => one.name === name && !one.isRemoved);
+    const guestsWork = [...this.#work.values()].filter((work) => work.account === this.#guest);
+    const claims = guestsWork.every(({ author }) => author === name);
+    const answerTo = (question: Question): Answers => {
+      if (question.about === "class") return { joins: reaction === "joins" };
+      if (!account && (!section || reaction === "declines")) return asGuest();
+      if (question.about === "work") return { claims };
+      const own = question.people.filter((person) => nameOf(person) === name);
+      assert.equal(own.length, Number(account !== undefined), "a student is not offered exactly once");
+      return { who: own[0]?.id ?? newcomer };
+    };
+    const answers: Answers = {};
+    tab.run(() => {
+      for (let question; (question = nextQuestion(invitation, answers));) Object.assign(answers, answerTo(question));
+      assert.ok(arrive(invitation, answers));
+    });
+    const joins = section !== undefined && answers.joins !== false;
+    if (joins && !account) {
+      account = answers.claims === false ? new Account() : this.#guest;
+      if (account === this.#guest) {
+        assert.ok(claims, "a newcomer has got a guest's work without a question");
+        this.#guest = new Account();
+      }
+      account.name = name;
+      this.#accounts.push(account);
+    }
+    [tab.account, tab.author] = [account ?? this.#guest, name];
+    if (joins) account!.section = section;
+    tab.reload();
+    assert.equal(tab.student?.section, tab.account.section, "the page is in another class than was chosen");
+    if (!tab.student) return;
+    if (tab.run(({ member }) => member.membership!.unnamed)) tab.rename(name);
+    assert.equal(this.#rows.get(tab.student.id) ?? account, account, "a student has taken over another's row");
+    this.#rows.set(tab.student.id, account!);
+  }
+
+  #goAway(way: "signs out" | "leaves the class" | "removes the work"): void {
+    const tab = this.tabs[0]!;
+    const account = tab.account!;
+    tab.run(() => {
+      const id = pagePerson();
+      recordProgressOf(id);
+      if (way === "leaves the class") {
+        leaveClass(id);
+        account.section = undefined;
+      } else if (way === "removes the work" && !classesOf(id).some((code) => hasUnsentWork(code, id))) {
+        account.isRemoved = removePerson(id);
+      } else signOut();
+    });
+    tab.reload();
+    [tab.account, tab.author] = [this.#guest, "a stranger"];
+  }
+
+  /** Finishes a lesson or writes a file. Nobody works in two tabs within the time that a write takes to reach them. */
+  #doWork(tab: SharedTab): void {
+    const { account, author } = tab;
+    if (!account || tab.lacksOwnWork) return;
+    const number = ++this.#count;
+    // A tab that has not heard of a change of class reports to the old one, and may be too late for both.
+    const section = tab.student?.section === account.section ? account.section : undefined;
+    for (const other of this.tabs) other.lacksOwnWork ||= other !== tab && other.account === account;
+    if (this.pick([true, false])) {
+      this.#work.set(`lesson ${number}`, { account, author, section });
+      tab.run(() => noteLesson(number, { done: true }));
       return;
     }
-    if (isAsked) tab.run(() => this.#answer(visit));
-    tab.reload();
-    if (tab.run(({ member }) => member.membership!.unnamed)) tab.rename(name);
-    const { id } = tab.student!;
-    assert.equal(this.#rows.get(id) ?? name, name, "a student has taken over another's row");
-    this.#rows.set(id, name);
-    this.#visit = visit;
-    this.#person = { name, way: "in the class" };
-    this.#lastUser = name;
+    tab.inLab(({ model }) => {
+      this.#work.set(`file${number}.go`, { account, author, section: undefined });
+      model.files.write(`file${number}.go`, "package raft\n");
+    });
   }
 
-  /** Starts afresh after another student, and claims the work without an owner if all of it is the student's own. */
-  #answer({ name, section }: Visit): void {
-    const arrival = arrivalIn(section.code)!;
-    const isStudent = arrival.student === name;
-    const stays = isStudent && arrival.isLastUser;
-    const before = workIn(progress());
-    const unowned = before.filter((id) => !this.#work.get(id)!.section);
-    const offer = unownedWork(stays);
-    const offered = unowned.filter((id) => id.startsWith("lesson") || offer.code);
-    assert.deepEqual(
-      workIn({ lessons: offer.lessons, gaps: [] }),
-      unowned.filter((id) => id.startsWith("lesson")),
-      "the lessons without an owner are not the ones that are offered",
-    );
-    const claims = offered.every((id) => this.#work.get(id)!.name === name);
-    identify(section.code, { isStudent, startsAfresh: true, claims });
-    if (claims) for (const id of offered) this.#work.get(id)!.section = section;
-    if (!stays || name !== this.#lastUser) return;
-    for (const id of before.filter((one) => one.startsWith("lesson") && !unowned.includes(one)))
-      assert.ok(workIn(progress()).includes(id), "a student who returns has lost a check mark");
+  #assertOwner(account: Account, ids: readonly string[], complaint: string): void {
+    for (const id of ids) assert.equal(this.#work.get(id)!.account, account, `${complaint}: ${id}`);
   }
 
-  #leave(): void {
-    const tab = this.tabs[0]!;
-    tab.run(() => leaveClass(this.#visit!.section.code));
-    tab.reload();
-    this.#visit = undefined;
-    this.#person = { name: this.pick([this.#person.name, "a stranger"]), way: "after a student has left" };
-  }
-
-  #doWork(tab: StudentTab): void {
-    const number = this.#work.size + 1;
-    const kind = this.pick(["lesson", "lesson", "gap"]);
-    const { name, way } = this.#person;
-    const section = this.#visit?.section;
-    this.#work.set(`${kind} ${number}`, { name, section, way: tab === this.#olderTab ? "in an older tab" : way });
-    if (kind === "lesson") tab.run(() => noteLesson(number, { done: true }));
-    else tab.run(() => noteLab({ gaps: [...progress().gaps, number] }));
-  }
-
-  #assertAuthor(name: string, ids: readonly string[], complaint: string): void {
-    for (const work of ids.map((id) => this.#work.get(id)!))
-      assert.equal(work.name, name, `${complaint}, done ${work.way}`);
-  }
-
-  /** Notes the paper in the browser, which must be new or the present student's. */
+  /** Checks what each tab shows, and notes the papers. */
   checkBrowser(): void {
-    if (!this.#visit) return;
-    const { name } = this.#visit;
-    const { paper, quizResult, ...done } = this.tabs[0]!.run(() => ({ ...progress(), paper: storedPaper() }));
-    if (paper && !this.#papers.has(paper.id)) this.#papers.set(paper.id, name);
-    if (paper) assert.equal(this.#papers.get(paper.id), name, "a student sees another's paper");
-    this.#assertAuthor(name, workIn(done), "a student has inherited another's progress");
-    const result = readResult(quizResult);
-    if (result) this.#versions.push({ ...this.#visit, result });
+    for (const tab of this.tabs) {
+      const { account, student } = tab;
+      if (!account) continue;
+      this.#assertOwner(account, tab.visibleWork, "a page shows another person's work");
+      const [paper, result] = tab.run(() => [paperInStorage(), readResult(progress().quizResult)] as const);
+      if (paper && !this.#papers.has(paper.id)) this.#papers.set(paper.id, account);
+      if (paper) assert.equal(this.#papers.get(paper.id), account, "a page shows another person's paper");
+      const isInClass = student && tab === this.tabs[0] && student.section === account.section;
+      if (result && isInClass) this.#versions.push({ account, section: student.section, result });
+    }
   }
 
   /** Checks that no row has another student's work. */
   checkBoard(people: readonly Student[]): void {
     for (const row of people) {
-      const name = this.#rows.get(row.id);
-      if (!name) continue;
-      this.#assertAuthor(name, workIn(row), "a row has another student's work");
+      const account = this.#rows.get(row.id);
+      if (!account) continue;
+      const lessons = row.lessons.map((lesson) => `lesson ${lesson}`);
+      this.#assertOwner(account, lessons, "a row has another student's work");
       for (const { paper } of Object.values(row.results))
-        assert.equal(this.#papers.get(paper), name, "a row has another student's paper");
+        assert.equal(this.#papers.get(paper), account, "a row has another student's paper");
     }
   }
 
-  /** A student of each class comes to the computer while the teacher's pages are open. */
-  settle(): void {
+  /** A new student of each class comes while the teacher's pages are open. Then everybody looks for their work. */
+  async settle(): Promise<void> {
+    await this.lecture.wait(60_000);
     for (const tab of this.tabs) tab.isOnline = true;
+    for (const tab of this.tabs.slice(1)) this.#catchUp(tab, 1);
     for (const section of sections) {
-      this.#arrive(
-        visits.find((visit) => visit.section === section)!,
-        "answers",
-      );
-      this.checkBrowser();
+      this.#arrive(`the last of ${section.code}`, section);
       this.lecture.deliverAll();
       this.checkBrowser();
     }
+    for (const tab of this.tabs) tab.isOnline = false;
+    for (const account of [...this.#accounts.filter(({ isRemoved }) => !isRemoved), this.#guest]) {
+      this.#arrive(account.name, undefined);
+      const tab = this.tabs[0]!;
+      tab.inLab(() => undefined);
+      await this.lecture.wait(60_000);
+      const own = [...this.#work].filter(([, work]) => work.account === account).map(([id]) => id);
+      assert.deepEqual(tab.visibleWork.sort(), own.sort(), `${account.name || "the guest"} has lost work`);
+    }
+    const stored = JSON.stringify([this.#browser.localStorage, [...this.#browser.databases]]);
+    for (const [id, { account }] of this.#work)
+      assert.ok(!account.isRemoved || !stored.includes(id), "the code of a removed person is still stored");
   }
 
-  /** Checks that all work that was done in a class is on one of its student's rows. */
+  /** Checks that all work that was done in a class is on its student's row. */
   checkNothingIsMissing(section: Section, people: readonly Student[], quizzes: readonly string[]): void {
-    const rowsOf = (name: string) => people.filter(({ id }) => this.#rows.get(id) === name);
-    for (const [id, { name, way }] of [...this.#work].filter(([, one]) => one.section === section))
-      assert.ok(rowsOf(name).flatMap(workIn).includes(id), `work has not reached the teacher, done ${way}`);
-    for (const { name, result } of this.#versions.filter((one) => one.section === section)) {
+    const rowOf = (account: Account) => {
+      const rows = people.filter(({ id }) => this.#rows.get(id) === account);
+      assert.equal(rows.length, 1, `${account.name} has ${rows.length} rows`);
+      return rows[0]!;
+    };
+    for (const [id, { account }] of [...this.#work].filter(
+      ([, one]) => one.section === section && !one.account.isRemoved,
+    ))
+      assert.ok(rowOf(account).lessons.includes(Number(id.split(" ")[1])), `${id} has not reached the teacher`);
+    for (const { account, result } of this.#versions.filter((one) => one.section === section && one.result.test)) {
       assert.ok(quizzes.includes(result.test), "a student has the paper of another class");
-      const marks = rowsOf(name).flatMap(({ results }) => results[result.test] ?? []);
-      assert.ok(Math.max(0, ...marks.map(countCorrect)) >= countCorrect(result), "a paper has not reached the teacher");
+      const mark = rowOf(account).results[result.test];
+      assert.ok((mark ? countCorrect(mark) : 0) >= countCorrect(result), "a paper has not reached the teacher");
     }
   }
 }

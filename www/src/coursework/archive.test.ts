@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import example from "../../../../raft/lab/tool/submission/testdata/saved.json";
-import { inflate } from "../../ui/bytes";
-import { pack, withGapsNote, writeArchive } from "./work";
+import example from "../../../raft/lab/tool/submission/testdata/saved.json";
+import { inflate } from "../ui/bytes";
+import { pack, withGapsNote, writeArchive } from "./archive";
 
 test("a saved Raft keeps lines that look like txtar file markers", () => {
   assert.equal(writeArchive(example.files), example.saved);

@@ -1,7 +1,9 @@
 // Encodes the student's files as text, for a saved file or a link. raft/lab/tool/submission decodes both.
 
-import { deflate, toLink } from "../../ui/bytes";
-import type { SourceFile } from "../../coursework/source";
+import { deflate, toLink } from "../ui/bytes";
+import type { SourceFile } from "./source";
+
+export const savedFileName = "myraft.txtar";
 
 // A line of code can look like a txtar file marker. These notes at the top of an archive say that such lines are
 // escaped, and which files lack a final newline. The decoder matches their exact text.
@@ -49,9 +51,12 @@ export function readGaps(list: string): number[] {
   return list.match(/\d+/g)?.map(Number) ?? [];
 }
 
-/** Returns the FNV-1a hash of some files. */
 export function checksumOf(files: readonly SourceFile[]): number {
-  const text = writeArchive(files);
+  return checksumOfText(writeArchive(files));
+}
+
+/** Returns the FNV-1a hash of a text. */
+export function checksumOfText(text: string): number {
   let hash = 0x811c9dc5;
   for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
   return hash;
