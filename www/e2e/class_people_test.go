@@ -95,7 +95,7 @@ func TestStudentsShareAComputer(t *testing.T) {
 	bob.find("dialog.versions").wantText("There is none yet")
 	bob.press(kb.Escape)
 	bob.writeFiles("", map[string]string{"bob.go": "package raft // by Bob\n"})
-	bob.eval(fmt.Sprintf("void (location.href = %q)", annsLink), nil)
+	bob.leaveBy(fmt.Sprintf("location.assign(%q)", annsLink))
 	wantCodeOf(bob, "Ann")
 	bob.find(".from-link:not([hidden])").button("Back to my code").click()
 	wantCodeOf(bob, "Bob")

@@ -1,4 +1,6 @@
 // Package nodejs has the flags with which tests run Go's WebAssembly programs in Node.
+//
+// This package is no API for other modules.
 package nodejs
 
 import "slices"

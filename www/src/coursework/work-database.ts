@@ -58,7 +58,7 @@ export class OtherCodeIsOpen extends Error {
     "work” there.";
 }
 
-/** Returns a person's code as the text of a saved file, or "" if they have none. Rejects if it is not clear which that is. */
+/** Returns a person's code as the text of a saved file, or "" if they have none. May reject with OtherCodeIsOpen. */
 export async function savedFileOf(id: string): Promise<string> {
   const database = workDatabase(id);
   const code = latestCode(id, await database.read<StoredCode | undefined>((store) => store.get("now"))).at(-1);

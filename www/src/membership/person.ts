@@ -32,7 +32,7 @@ export interface Person {
 }
 
 declare global {
-  /** The page's person. It is global because the page's script and the class's script each have a copy of this module. */
+  /** The page's person. It is global, because the page's script and the class's each have a copy of this module. */
   var tabraftPerson: string | undefined;
 }
 

@@ -324,7 +324,7 @@ test("without a database, the edits outlast any number of reloads in one copy", 
   assert.deepEqual([next.read("first.go"), next.read("third.go")], ["first", "third"]);
 });
 
-test("what an earlier release has left in a tab's sessionStorage is stored, and only for the first person", async () => {
+test("what an earlier release has left in sessionStorage is stored, and only for the first person", async () => {
   const tab = await new Tab().load();
   await tab.close();
   const work = { files: linkTo("stashed").files, open: fileName, results: [] };

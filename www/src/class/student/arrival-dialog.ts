@@ -58,7 +58,7 @@ class ArrivalDialog {
         h(
           "p",
           {},
-          `You are in class ${from}. Only one class at a time gets your progress, including all that you have done so far.`,
+          `You are in class ${from}. One class at a time gets your progress, including all that you have done so far.`,
         ),
         actions(choice(`Switch to ${to}`, { joins: true }), choice(`Stay in ${from}`, { joins: false })),
       );

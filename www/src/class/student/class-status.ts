@@ -1,5 +1,6 @@
 // <class-status> is a student's item in the header: the name, the class, the number of completed steps, and the
-// connection to the teacher. Clicking it opens a card with details. It also shows the dialogs that the teacher's commands open.
+// connection to the teacher. Clicking it opens a card with details. It also shows the dialogs that the teacher's
+// commands open.
 
 import { hasOpenQuiz } from "../../membership/paper";
 import { inDisplayOrder } from "../../ui/choices";

@@ -1,7 +1,8 @@
 // Who is at the computer, and which class they are in. It does not use the DOM, so it is tested without a browser.
 //
 // Students share computers, and most just close the tab when they go. So whoever opens a new tab, types a code or opens
-// a class's link has arrived anew. nextQuestion says what is not known yet. Nothing is stored until arrive has all answers.
+// a class's link has arrived anew. nextQuestion says what is not known yet. Nothing is stored until arrive has
+// all answers.
 
 import { choose, classOf, guestId, keepRecord, people, recordOf, setSoleUser, soleUser } from "../../membership/person";
 import type { Person } from "../../membership/person";

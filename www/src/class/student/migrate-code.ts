@@ -9,10 +9,10 @@ import { keepRecord, people, recordOf } from "../../membership/person";
 import { forget, rememberedAs, spareCopyKey, storedKeys } from "../../platform/web-storage";
 import { nameOf } from "./memberships";
 
-/** The key whose field `codeOf` names a student whose code was still in the editor, because the lab had not run since. */
+/** The key whose field `codeOf` names a student whose code was still in the editor, as the lab had not run since. */
 const freshStartKey = "tabraft.afresh";
 const label = /^by (.*), before a new student began$/s;
-/** The name for code that was changed while nobody was in a class. It may be the work of the students before or after. */
+/** The name for code that was changed while nobody was in a class. It stays with the versions around it. */
 const nobody = "an unknown user";
 
 /** `hasUnownedEdits` says that the code was changed after the last user had left. */

@@ -1,5 +1,5 @@
 // Turns what releases without people have stored into people. They had one set of work, which belonged to the browser's
-// last user, so that user becomes the first person and nothing of theirs moves. Their keys also have what is not theirs:
+// last user, so that user becomes the first person and nothing of theirs moves. But their keys also have:
 //
 //   - the memberships of earlier students. Each becomes a person, who so gets their row back
 //   - the lessons that were done after the last user had left, which become the guest's
@@ -47,7 +47,8 @@ export async function migrate(): Promise<void> {
     dropOthersMemberships();
     const owned = rememberedAs<{ lessons?: Record<number, LessonProgress>; lab?: string[] }>(ownedKey, {});
     if (owned.lessons && recordOf("")) giveLaterLessonsToGuest(owned.lessons);
-    must(keep(ownedKey, JSON.stringify({ lab: owned.lab }))); // the student may do more lessons before the database works
+    // If the database fails, the student may do more lessons before this is repeated.
+    must(keep(ownedKey, JSON.stringify({ lab: owned.lab })));
     const checksum = remembered("tabraft.code") ?? "0";
     await migrateCode(owned.lab !== undefined && checksum !== "0" && !owned.lab.includes(`code,${checksum}`));
   }

@@ -1,4 +1,4 @@
-// Delivers the work of people who are not at the computer, which they may have done while the teacher's page was closed.
+// Delivers the work of people who are not at the computer, which they may have done while the teacher was away.
 
 import { checksumOfText } from "../../coursework/archive";
 import { classKey } from "../../membership/entry";

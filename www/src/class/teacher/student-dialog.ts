@@ -75,8 +75,8 @@ export class StudentDialog {
       const [wanted, label] = [normalizeName(field.value), room.people.find((one) => one.id === id)?.name];
       if (label === wanted) return;
       outcome.emit(
-        `This row is shown as “${label}”, because another row had the name “${wanted}” first, and exports must not ` +
-          "mix them up. Choose another name, such as one with an initial.",
+        `This row is shown as “${label}”, because another row had the name “${wanted}” first, and exports must ` +
+          "not mix them up. Choose another name, such as one with an initial.",
       );
     });
     const others = room.people.filter((one) => one.id !== id);

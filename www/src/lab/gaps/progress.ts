@@ -20,7 +20,7 @@ export function recordProgress(model: Model): void {
   recordFailures(model);
 }
 
-/** Reports whether the code in a folder earns credit. A guest is asked about all of their work when they join a class. */
+/** Reports whether the code in a folder earns credit. A guest is asked about all of their work on joining. */
 function counts({ outside }: Model, folder: string): boolean {
   return !outside.folders.includes(folder) || !recordOf();
 }

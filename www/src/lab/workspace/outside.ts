@@ -1,5 +1,5 @@
-// Marks the code that the student has opened from a link or a file. It earns no credit until they say that it is theirs.
-// An edit does not clear the mark.
+// Marks the code that the student has opened from a link or a file. It earns no credit until they say that it is
+// theirs. An edit does not clear the mark.
 
 import { Emitter } from "../../ui/emitter";
 
