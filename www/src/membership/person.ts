@@ -117,7 +117,8 @@ export function setSoleUser(id: string | null): void {
 export function choose(id: string): boolean {
   if (soleUser() !== id) setSoleUser(null);
   noteChoice(id);
-  return id === currentPerson() || keep(currentKey, id);
+  const isUnchanged = id === pagePerson() && id === currentPerson();
+  return isUnchanged || keep(currentKey, id);
 }
 
 /** Notes who is at this tab, so that its next pages do not ask. */

@@ -12,17 +12,25 @@ const done = "done";
 
 /** Makes the guest current, and removes a person. Returns false if the storage is full. */
 export function removePerson(id: string): boolean {
-  if (!choose(guestId()) || !remember(removedPrefix + id, "")) return false;
+  const mark = () => choose(guestId()) && remember(removedPrefix + id, "");
+  if (!mark()) {
+    for (const key of keysOf(id, storedKeys())) forget(key); // the mark needs their space
+    if (!mark()) return false;
+  }
   deleteRemovedData();
   return true;
+}
+
+/** Returns those of some localStorage keys that have a person's work. */
+function keysOf(id: string, keys: readonly string[]): string[] {
+  return keys.filter((key) => (id === "" ? plainKeys.test(key) : key.startsWith(personal("", id))));
 }
 
 export function deleteRemovedData(): void {
   const keys = storedKeys();
   for (const mark of keys.filter((key) => key.startsWith(removedPrefix))) {
     const id = mark.slice(removedPrefix.length);
-    const isOwn = (key: string) => (id === "" ? plainKeys.test(key) : key.startsWith(personal("", id)));
-    const left = keys.filter((key) => isOwn(key) || key === recordPrefix + id);
+    const left = [...keysOf(id, keys), ...keys.filter((key) => key === recordPrefix + id)];
     // Each save of the work also writes a key: see lab/workspace/spare-copy.ts.
     if (left.length === 0 && remembered(mark) === done) continue;
     remember(mark, "");

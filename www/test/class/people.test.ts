@@ -247,3 +247,16 @@ test("a classmate's code is never saved as a student's work in place of her own"
   await storeCode("// by Bob\n", { outside: { at: 1, own: { "": 5 } } });
   await assert.rejects(savedFileOf(pagePerson()), /Back to my code/);
 });
+
+test("a person can be removed from a storage that is full to the last character", () => {
+  join("Ann");
+  for (let length = 1 << 22; length >= 1;) {
+    try {
+      localStorage.setItem("filler", (localStorage.getItem("filler") ?? "") + "x".repeat(length));
+    } catch {
+      length >>= 1;
+    }
+  }
+  assert.ok(removePerson(""));
+  assert.deepEqual([reload().localStorage.getItem("tabraft.person"), people()], [guestId(), []]);
+});
