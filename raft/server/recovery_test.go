@@ -34,9 +34,10 @@ func rollBackInPlace(t *testing.T, dir, old string) {
 func powerCut(t *testing.T, fault func(t *testing.T, dir, old string)) []*member {
 	t.Helper()
 	all := startMembers(t, 3)
-	// The log must end with an entry, because a fault that cuts its snapshot is damage, which no server accepts.
+	// A fault that cuts the log's snapshot is damage, which no server accepts. So entries make up most of the log.
 	_, err := all[1].Snapshot(t.Context())
 	must.Succeed(t, err)
+	all[1].write(strings.Repeat("long ", 1000))
 	all[1].write("green")
 	stop(all[2], all[1])
 	old := t.TempDir()
