@@ -189,15 +189,16 @@ func (f *gradeFlags) writeExams(ctx context.Context, submissions []*grade.Submis
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(o.Folder, 0o755); err != nil {
-		return err
-	}
-	name := filepath.Join(o.Folder, grade.ExamFile)
-	if err := os.WriteFile(name, page, 0o644); err != nil {
+	renamed, err := grade.WriteExams(o.Folder, page)
+	if err != nil {
 		return err
 	}
 	fmt.Fprintf(stdout, "Wrote %s with %s and an answer key. Open it in a browser and print it.\n",
-		name, countWithNoun(len(sheets), "exam"))
+		filepath.Join(o.Folder, grade.ExamFile), countWithNoun(len(sheets), "exam"))
+	if renamed != "" {
+		fmt.Fprintf(stdout, "Some sheets have changed. If you have printed the earlier ones, their answers are in %s.\n",
+			renamed)
+	}
 	if len(onTextbook) > 0 {
 		fmt.Fprintf(stdout, "Asked about the textbook Raft, because their own passes too few scenarios: %s.\n",
 			strings.Join(onTextbook, "; "))

@@ -118,7 +118,7 @@ func TestCommitQuestionsNeedTheMajorityRuleAndFigure8(t *testing.T) {
 
 func TestPracticeHasNoRunOfAnExamForMarks(t *testing.T) {
 	isForMarks := map[uint64]bool{}
-	for n := range 1000 {
+	for n := range uint32(1000) {
 		for round := range uint64(rounds) {
 			isForMarks[runSeed(SeedForMarks(n), round)] = true
 		}

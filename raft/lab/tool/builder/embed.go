@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"path"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -24,7 +25,7 @@ func Embedded(files fs.FS, folder, source string) map[string]string {
 		return found
 	}
 	add := func(name string, d fs.DirEntry, err error) error {
-		if err == nil && d.Type().IsRegular() && path.Ext(name) != ".go" {
+		if err == nil && d.Type().IsRegular() && !isBuildInput(name) {
 			if text, err := fs.ReadFile(inside, name); err == nil {
 				found[name] = string(text)
 			}
@@ -46,6 +47,13 @@ func Embedded(files fs.FS, folder, source string) map[string]string {
 		}
 	}
 	return found
+}
+
+// isBuildInput reports whether the go command would compile or obey a file. Through go:embed, such a file would enter
+// the program without the checks that its sources get.
+func isBuildInput(name string) bool {
+	return slices.Contains([]string{".go", ".s", ".syso"}, path.Ext(name)) ||
+		slices.Contains([]string{"go.mod", "go.work"}, strings.ToLower(path.Base(name)))
 }
 
 // embeddedBy returns the files that the go:embed directives of a submission.Work refer to, keyed by their paths in the

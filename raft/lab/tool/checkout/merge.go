@@ -150,6 +150,17 @@ func (p *Package) BorrowedTexts() map[string][]string {
 	return texts
 }
 
+// Submitted returns the texts of the submission's files that are compiled, by their paths in the submission.
+func (p *Package) Submitted() map[string]string {
+	texts := map[string]string{}
+	for f := range p.files {
+		if f.submitted {
+			texts[path.Join(p.submission.folderFor(path.Dir(f.path)), path.Base(f.path))] = f.text
+		}
+	}
+	return texts
+}
+
 // StarterDeclares reports whether the course's starter code has an exported function or method with the given name.
 func (p *Package) StarterDeclares(name string) bool {
 	for f := range p.files {

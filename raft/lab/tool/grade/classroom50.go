@@ -2,8 +2,24 @@ package grade
 
 import (
 	"encoding/json"
+	"errors"
+	"strings"
 	"time"
 )
+
+// maxTestName limits the explanation that stands in place of a test's name, in bytes.
+const maxTestName = 300
+
+// Classroom 50 has neither an empty grade nor a text beside the score. It records an error if the command fails.
+var (
+	errNoGrade    = errors.New("this submission has no grade")
+	errIncomplete = errors.New("this submission's score is incomplete")
+)
+
+// annotation returns the command with which GitHub Actions shows a text as an error on the page of a job.
+func annotation(text string) string {
+	return "::error title=tabraft::" + strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A").Replace(text)
+}
 
 // Classroom50 returns result.json for one submission, in the schema classroom50/result/v1. Classroom 50 identifies the
 // submission through environment variables. It accepts only integer scores, so points are multiplied by 100.
@@ -28,6 +44,11 @@ func Classroom50(m *Scorecard, environment func(string) string, now time.Time) (
 	tests := []test{}
 	for _, t := range m.Tests {
 		tests = append(tests, test{t.Name, t.hasPassed(), whole(t.Points), whole(t.MaxPoints)})
+	}
+	if len(tests) == 0 { // Classroom 50 shows a result without tests as a success
+		why := strings.Join(strings.Fields(m.Problem), " ")
+		why = strings.ToValidUTF8(why[:min(len(why), maxTestName)], "")
+		tests = append(tests, test{"Not tested: " + why, false, 0, whole(m.MaxPoints)})
 	}
 	result["tests"] = tests
 	return json.MarshalIndent(result, "", " ")

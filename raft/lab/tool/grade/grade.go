@@ -10,7 +10,7 @@
 //	                clues.go notices work in other forms
 //	source.go       decides what is graded: choose.go picks a Raft, and choices.go reads the teacher's picks;
 //	                missing.go and forms.go explain a submission without one, and unused.go lists the other files
-//	staged.go       copies that Raft
+//	staged.go       copies that Raft, and reach.go refuses one that uses the grader's own code
 //	points.go       points.txt: what each test is worth; examples.go has the files of -example
 //	course.go       the teacher's own tests; clean.go checks that they come without a solution
 //	grade.go        grades all submissions in parallel; job.go grades one, and scorecard.go holds its results

@@ -15,7 +15,9 @@ import (
 // outputs.go: checks that the results replace nothing, and hide no submission.
 
 // outFiles are the files in OutFolder.
-var outFiles = []string{"index.html", "junit.xml", "marks.json", ExamFile, FeedbackFile, writtenFile, uploadsFile}
+var outFiles = []string{
+	"index.html", "junit.xml", "marks.json", ExamFile, ExamSecretFile, FeedbackFile, writtenFile, uploadsFile,
+}
 
 // tableStart is the beginning of TableFile. Before the first grading, any other file of that name is the teacher's.
 const tableStart = "name,points,of,"

@@ -21,17 +21,19 @@ import (
 
 // GradeOne grades the single submission in dir, and rewrites the results file after each test. The format is
 // Gradescope's, or Classroom 50's if its environment variables are set. It returns the summary for the student, which
-// says what is missing if ctx has expired.
+// says what is missing if ctx has expired. On Classroom 50, it also returns an error if the score is not a grade.
 func GradeOne(ctx context.Context, dir, results string, o Options) (summary string, err error) {
 	temp, err := os.MkdirTemp("", "tabraft-one-")
 	if err != nil {
 		return "", err
 	}
 	defer os.RemoveAll(temp)
+	isClassroom50 := os.Getenv("SUBMISSION_TAG") != ""
+	var last *Scorecard
 	write := func(m *Scorecard) error {
-		summary = o.summary(m)
+		last, summary = m, o.summary(m)
 		text, err := Gradescope(m, o)
-		if os.Getenv("SUBMISSION_TAG") != "" {
+		if isClassroom50 {
 			text, err = Classroom50(m, os.Getenv, time.Now())
 		}
 		if err != nil {
@@ -51,12 +53,23 @@ func GradeOne(ctx context.Context, dir, results string, o Options) (summary stri
 		return "", fmt.Errorf("%s: %w", ChoicesFile, err)
 	}
 	all, err := Grade(ctx, []*Submission{h}, o)
+	isCutOff := err != nil && summary != "" && errors.Is(context.Cause(ctx), context.DeadlineExceeded)
 	if err == nil {
 		err = write(all[0])
-	} else if summary != "" && errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
+	} else if isCutOff {
 		err = nil
 	}
-	return summary, err
+	switch {
+	case err != nil || !isClassroom50:
+		return summary, err
+	case last.Remedy != "":
+		return annotation(summary), errNoGrade
+	case isCutOff && slices.ContainsFunc(last.Tests, o.Points.undecided):
+		return annotation(summary), errIncomplete
+	case last.Problem != "":
+		return annotation(summary), nil
+	}
+	return summary, nil
 }
 
 // unfinished returns the note for the student in case grading is cut off at this point.

@@ -90,6 +90,18 @@ func init() {
 	}
 }
 
+// Assembly can name any symbol, so go:embed must not bring it into the program.
+func TestEmbeddedFilesAreNeverBuilt(t *testing.T) {
+	tier.Lab(t)
+	dir := t.TempDir()
+	raft := textbookFiles(t).and("all.go", "package textbook\n\nimport \"embed\"\n\n//go:embed extra.*\nvar all embed.FS\n")
+	raft = raft.and("extra.txt", "").and("extra.s", "no assembly")
+	must.Succeed(t, toolchain.WriteFiles(dir, raft.below("a")))
+	if got := gradeFolder(t, dir, Options{})[0]; got.Points != 1 {
+		t.Errorf("%+v", got)
+	}
+}
+
 // The first submission loops forever, and is stopped only after the second submission has been graded.
 func TestEndlessLoopDoesNotBlockOtherSubmissions(t *testing.T) {
 	tier.Lab(t)

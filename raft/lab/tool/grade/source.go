@@ -44,6 +44,8 @@ type Selection struct {
 // setFix leaves the grade empty until the teacher or the student has changed the submission.
 func (s *Selection) setFix(fix string) { s.Remedy, s.Fix = fix+", and grade again", fix }
 
+func (s *Selection) addNote(note string) { s.Note = strings.TrimPrefix(s.Note+"; "+note, "; ") }
+
 // Select returns the Selection of a submission without grading it.
 func Select(s *Submission, p *Points) (Selection, error) {
 	temp, err := os.MkdirTemp("", "tabraft-plan-")
@@ -61,6 +63,9 @@ func Select(s *Submission, p *Points) (Selection, error) {
 func (p *Points) stage(s *Submission, dir string) (copied *staged, selection Selection, err error) {
 	copied, selection = stage(s, dir, p.Service)
 	if copied == nil || p.lacksPackage(copied, &selection) {
+		return nil, selection, nil
+	}
+	if !selection.checkLibrary(copied) || !selection.checkReach(p.Course.compiledFiles(copied), p.Service) {
 		return nil, selection, nil
 	}
 	copied, err = p.Course.addCourseFiles(copied, &selection)
@@ -96,8 +101,7 @@ func stage(s *Submission, dir string, service course.Kind) (*staged, Selection) 
 	}
 	selection.Source = chosen.name()
 	if hasOtherForm {
-		note := fmt.Sprintf("%s, which is this lab in the form %s, does not count", other.name(), other.Kind)
-		selection.Note = strings.TrimPrefix(selection.Note+"; "+note, "; ")
+		selection.addNote(fmt.Sprintf("%s, which is this lab in the form %s, does not count", other.name(), other.Kind))
 	}
 	if ch.isMixed(chosen) {
 		selection.Problem = "the files of a Raft and of a service are in one folder"
