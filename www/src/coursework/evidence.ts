@@ -24,7 +24,7 @@ const lastSteps = 12;
 const maxConsequences = 3;
 
 export interface Analysis extends Track {
-  /** The step at which a failed run goes wrong. */
+  /** The step at which a failed run goes wrong or, if nothing singles out a step, the last one that matters. */
   fault?: Step;
   /** The message whose delivery led to the fault. */
   decisive?: Message;
@@ -46,7 +46,8 @@ export function analyze({
   const isCause = (event?: TimelineEvent) => event?.kind === "note" && event.service === "fault";
   const cause = proof.find(({ start }) => isCause(timeline!.events[start]));
   const chain = steps.filter(({ ran }) => ran.some(({ remarks }) => remarks));
-  const fault = cause ?? proof.at(-1) ?? chain.at(-1) ?? addEnding(timeline!, steps, "The run ends here.");
+  const singledOut = cause ?? proof.at(-1) ?? startingStep(timeline!, chain);
+  const fault = singledOut ?? chain.at(-1) ?? addEnding(timeline!, steps, "The run ends here.");
   const before = steps.slice(0, steps.indexOf(fault));
   const evidence = [...proof, ...votesCounted(before, fault)];
   const decisive = deliveryOf(steps, broken?.decisive)?.received ?? fault.received;
@@ -59,13 +60,21 @@ export function analyze({
   const relevant = cause ? notable.filter(({ major }) => major) : notable;
   const context = proof.length > 0 ? contextOf(relevant, [...causes, ...recorded], fault) : notable.slice(-lastSteps);
   const tags = new Map<Step, Tag>(
-    [...evidence, ...chain].map((step) => [step, { kind: "evidence", text: "Evidence" }]),
+    [...evidence, ...chain].map((step) => [step, { kind: "evidence", text: singledOut ? "Evidence" : "Watched" }]),
   );
   const request = fault.received ? undefined : fault.sent[0]; // the inspector shows only delivered messages
   const text = finding?.certain === false && proof.length > 0 ? "Likely fault" : "Fault";
-  tags.set(fault, { kind: "fault", text, detail: request ? messageFields(request) : "" });
+  if (singledOut) tags.set(fault, { kind: "fault", text, detail: request ? messageFields(request) : "" });
+  else if (chain.length === 0) tags.set(fault, { kind: "fault", text: "Fails" });
   const visible = new Set([...causes, ...recorded, ...context, ...originOfApplied(timeline!, before, fault), fault]);
   return { timeline: timeline!, steps, visible, tags, fault, ...(decisive && { decisive }) };
+}
+
+/** Returns the step of the line at which the recording starts, among the steps that have its remarks. */
+function startingStep({ recording }: Timeline, chain: readonly Step[]): Step | undefined {
+  const { code, start = 0, chain: all = [] } = recording ?? {},
+    index = all.findIndex(({ line }) => line === start);
+  return code && (chain.find(({ ran }) => ran.some(({ remarks }) => remarks?.includes(index))) ?? chain.at(-1));
 }
 
 /**

@@ -564,8 +564,29 @@ test("a gap is unchecked, and not wrong, if other code crashes during its cases"
   for (const line of ["election.go:40", "leader.go:5"]) {
     const gaps = await crashAt(line);
     assert.deepEqual([gaps.isUnchecked(gaps.steps()[0]!), gaps.wrong], [true, undefined], line);
-    assert.match(gaps.whyUnchecked(gaps.steps()[0]!), /^Code outside this gap ends your program: panic/);
+    assert.match(gaps.whyUnchecked(gaps.steps()[0]!), new RegExp(`^Its cases end your program at ${line}: panic`));
   }
+});
+
+test("a gap whose cases crash has no tick, although it had one and its tests pass", async () => {
+  const stderr = "panic: beyond the log\n\ngoroutine 7 [running]:\nraft.apply()\n\tlab/raft/leader.go:40 +0x1d\n";
+  const { model } = setUp(
+    ({ rows }, program) =>
+      !rows ? { verdict: "passed" } : program.includes("tooFar()") ? { stderr } : caseAnswers(program),
+    undefined,
+    help,
+  );
+  const isTicked = async (inOwn: string, inOther: string) => {
+    model.files.write("election.go", given[0]!.text.replace("false", `yes${inOwn}`));
+    model.files.write("leader.go", given[1]!.text + inOther);
+    await model.runs.runPart();
+    await settle();
+    return model.gaps.steps()[0]!.done;
+  };
+  assert.deepEqual(
+    [await isTicked("", ""), await isTicked("; tooFar()", ""), await isTicked("", "tooFar()"), await isTicked("", "")],
+    [true, false, false, true],
+  );
 });
 
 test("a gap whose cases cannot run is unchecked, and one passing test does not solve it", async () => {
@@ -752,6 +773,31 @@ test("a panic is attributed to the gap that contains it, once the student has re
   assert.equal(model.gaps.blamed(first)?.number, 2);
   await model.runs.run(first, 1);
   assert.equal(model.gaps.blamed(first), undefined);
+});
+
+test("a panic in a service is not blamed on a wrong gap of the Raft", async () => {
+  const panicAt = (line: number) => ({
+    verdict: "failed",
+    failure: { kind: "panic", message: "it panicked", panicIn: "student", code: { file: "kvraft/server.go", line } },
+  });
+  const answers = [1, 3].map((gap) => ({ gap, rows: [{ you: "no" }] }));
+  const { model } = setUp(({ rows, seed }) => (rows ? answers : panicAt(Number(seed))), undefined, [
+    ...help,
+    { ...help[0]!, gap: 3 },
+  ]);
+  model.files.write("election.go", given[0]!.text.replace("false", "no"));
+  await model.gaps.check();
+  const { name, text } = lab.services.kvraft.files[0]!;
+  model.files.write(name, text.replace("return", "retry()"));
+  model.gaps.go(3);
+  await model.runs.runPart();
+  await settle();
+  assert.equal(model.gaps.verdict, "Gap 3: 1 of 1 cases fails.");
+  const basic = model.runs.find("Basic4A")!;
+  for (const line of [5, 1]) {
+    await model.runs.run(basic, line);
+    assert.equal(model.gaps.blamed(basic)?.number, 3);
+  }
 });
 
 test("no gap is blamed for a failure that a lower-case field has caused", async () => {

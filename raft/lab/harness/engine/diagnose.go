@@ -9,27 +9,32 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-// precedence lists what can explain a failure, the strongest first. The first that applies is the diagnosis.
-var precedence = []func(*explanation) bool{
-	(*explanation).byLowerCaseField,
-	(*explanation).byBlockedMake,
-	(*explanation).byRaftSlip,
-	(*explanation).byFirstFinding,
-	(*explanation).byShortWait,
-	(*explanation).byLockHolder,
-	(*explanation).byBlockedGoroutines,
-	(*explanation).byFailedCall,
-	(*explanation).byServiceRule,
-	(*explanation).byRaft,
-	(*explanation).byServiceFact,
-	(*explanation).byWaitingClient,
+// explainers has a function for each source, which reports whether it applies. Package rules has their precedence.
+var explainers = [rules.SourceCount]func(*explanation) bool{
+	rules.BlockedGoroutines: (*explanation).byBlockedGoroutines,
+	rules.BlockedMake:       (*explanation).byBlockedMake,
+	rules.FailedCall:        (*explanation).byFailedCall,
+	rules.FirstFinding:      (*explanation).byFirstFinding,
+	rules.LockHolder:        (*explanation).byLockHolder,
+	rules.LowerCaseField:    (*explanation).byLowerCaseField,
+	rules.MissingStep:       (*explanation).byRaft,
+	rules.ServiceFact:       (*explanation).byServiceFact,
+	rules.ServiceRule:       (*explanation).byServiceRule,
+	rules.ShortWait:         (*explanation).byShortWait,
+	rules.SuspectedRule:     (*explanation).byRaft,
+	rules.UnfinishedWork:    (*explanation).byRaft,
+	rules.UnsetTerm:         (*explanation).byRaftSlip,
+	rules.Violation:         (*explanation).byRaft,
+	rules.WaitingClient:     (*explanation).byWaitingClient,
+	rules.WaitingSubmit:     (*explanation).byRaft,
+	rules.WrongTimeout:      (*explanation).byRaftSlip,
 }
 
 // Diagnose returns the failure that the evidence describes. It alone chooses a failure's diagnosis, its likeliest rule
 // and the lines to show. It reads nothing but its argument, and does not change that.
 func Diagnose(e Evidence) *Failure {
 	x := newExplanation(e)
-	for _, explains := range precedence {
+	for _, explains := range explainers {
 		if explains(x) {
 			break
 		}
@@ -67,7 +72,10 @@ func newExplanation(e Evidence) *explanation {
 	x.blockage, x.blockedMake = nil, nil // the result does not keep these
 	x.Code = cmp.Or(x.Code, e.Line)
 	if start := e.LoopStart; start != nil {
-		x.Code, x.Message = start, x.Loop.Message(fmt.Sprintf("the loop at %s, in %s,", start.Place(), start.Func))
+		x.Message = x.Loop.Message(fmt.Sprintf("the loop at %s, in %s,", start.Place(), start.Func))
+		if !x.HasCause() {
+			x.Code = start
+		}
 	}
 	x.takeBlockage()
 	x.takeServiceRule()
@@ -269,7 +277,10 @@ func observation(label rules.Label, f *rules.Finding) *rules.Finding {
 }
 
 func (x *explanation) takeLines(from *Failure) {
-	x.Code, x.Trace, x.Timeline = from.Code, from.Trace, from.Timeline.Clone()
+	x.Trace, x.Timeline = from.Trace, from.Timeline.Clone()
+	if x.Loop == nil { // an endless loop keeps its line
+		x.Code = from.Code
+	}
 }
 
 // listFirstFinding lists the run's first finding beside the diagnosis, unless it has become the likeliest rule.
@@ -314,6 +325,9 @@ func (x *explanation) removeInnocentLines() {
 		x.Code = nil
 		x.Timeline.RemoveLines()
 	}
+	if x.HasOnlyWatchedLines() { // the recording has looked at the line of the stack trace too
+		x.Code = nil
+	}
 }
 
 // harmful lists the kinds of failure that are safety violations in any implementation.
@@ -341,10 +355,11 @@ func (x *explanation) addHarm() {
 
 // isConfirmedBy reports whether an Aimed run connects a safety violation to the likeliest rule.
 func (x *explanation) isConfirmedBy(aimed *Failure) bool {
-	if aimed.Harm == "" || aimed.Finding == nil {
+	own := x.findings() // a lower-case field has moved the likeliest rule to the front of the others
+	if aimed.Harm == "" || aimed.Finding == nil || len(own) == 0 {
 		return false
 	}
-	isConnected := func(found rules.Finding) bool { return found.Rule == x.Finding.Rule && !found.Unrelated }
+	isConnected := func(found rules.Finding) bool { return found.Rule == own[0].Rule && !found.Unrelated }
 	return slices.ContainsFunc(aimed.findings(), isConnected)
 }
 

@@ -1,8 +1,12 @@
 package engine
 
 import (
+	"cmp"
 	"encoding/json"
+	"fmt"
 	"reflect"
+	"slices"
+	"strings"
 	"testing"
 
 	"tabraft/raft/lab/harness/rules"
@@ -195,6 +199,60 @@ func TestDiagnosisStandsWithoutNewEvidence(t *testing.T) {
 		if string(after) != string(before) {
 			t.Errorf("case %d: %s\nbecame %s", i, before, after)
 		}
+	}
+}
+
+// Hosts learn of the source code and of other runs in different orders. The rule of a service is not among these facts,
+// because it is added only to a crash that has just been read.
+func TestOrderOfLaterEvidenceDoesNotMatter(t *testing.T) {
+	field := unsent.Field{Type: "raft.Args", Name: "term"}
+	later := map[string]source{
+		"field":         func(e *Evidence) { e.Field = &unsent.Declaration{Field: field, File: "raft.go", Line: 1} },
+		"loop":          func(e *Evidence) { e.LoopStart = line("loop") },
+		"line":          func(e *Evidence) { e.Line = line("traced") },
+		"first finding": firstFinding(rules.DoubleVote),
+		"other finding": firstFinding(rules.LogNotSaved),
+		"aimed": func(e *Evidence) {
+			e.Aimed = &Failure{Harm: "two leaders", Finding: &rules.Finding{Rule: rules.DoubleVote}}
+		},
+	}
+	diagnose := func(c []source, names ...string) string {
+		e := evidenceFrom(c)
+		e.Failure.Unsent = []unsent.Field{field}
+		if slices.Contains(names, "loop") {
+			e.Failure.Loop = &Loop{}
+		}
+		f := Diagnose(e)
+		for _, name := range names {
+			var more Evidence
+			later[name](&more)
+			f.Rediagnose(more)
+		}
+		diagnosis := cmp.Or(f.Diagnosis, &rules.Finding{})
+		return fmt.Sprintf("%q at %v, harm %q", diagnosis.Text, f.FirstPlace(), f.Harm)
+	}
+	for i, c := range precedenceCases {
+		for one := range later {
+			for other := range later {
+				// A failed run gets one first finding, and only a run that has passed gets an aimed one.
+				isOfOtherRun := func(name string) bool { return name == "aimed" || strings.HasSuffix(name, "finding") }
+				if one >= other || isOfOtherRun(one) && isOfOtherRun(other) {
+					continue
+				}
+				if a, b := diagnose(c.sources, one, other), diagnose(c.sources, other, one); a != b {
+					t.Errorf("case %d: %s and then %s gives %s, but the other order %s", i, one, other, a, b)
+				}
+			}
+		}
+	}
+}
+
+func TestWatchedLinesAreNoPlaceToStart(t *testing.T) {
+	e := evidenceFrom([]source{raftStall})
+	e.Raft.Timeline.Recording = &rules.Recording{Chain: []rules.Remark{{Text: "ran", Code: line("ticker")}}}
+	f := Diagnose(e)
+	if report := (Result{Failure: f}).Report(""); f.FirstPlace() != nil || !strings.Contains(report, "Watched:") {
+		t.Error(report)
 	}
 }
 

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -21,7 +22,8 @@ type voteChecker struct {
 	*cluster
 	leaderChecker *leaderChecker
 	lastStartAt   time.Duration // when any server last accepted a command
-	inventedTerms int
+	// inventedTerms has the terms and the senders of those replies, until the sender asks for votes in that term.
+	inventedTerms []voteRequest
 	forStaleLogs  map[voteRequest]bool // the elections in which a candidate got a vote despite its stale log
 }
 
@@ -66,8 +68,9 @@ func (k *voteChecker) checkReplyTerm(c *call, s *server) {
 	// Count replies whose term is one above the highest term that s has seen. Skip candidates, which may increment
 	// their term for another reason, for example after losing an election.
 	if c.reply.term == c.term+1 && c.term == s.heard.term && c.term > s.campaignTerm {
-		k.inventedTerms++
-		if k.inventedTerms >= maxInventedTerms {
+		k.inventedTerms = slices.DeleteFunc(append(k.inventedTerms, voteRequest{c.reply.term, s.id}),
+			func(r voteRequest) bool { return k.servers[r.candidate].campaigned[r.term] })
+		if len(k.inventedTerms) >= maxInventedTerms {
 			k.suspect(TermNotAdopted, assumeNothing, s.id,
 				"replied to a request of term %d with term %d; it had neither received that term nor asked for votes in it",
 				c.term, c.reply.term)

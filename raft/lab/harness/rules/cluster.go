@@ -23,6 +23,9 @@ type Config struct {
 	RecordStacks bool
 	// OnViolation is called for each certain finding. It must not call the Observer.
 	OnViolation func(Finding)
+	// OnFlood, if not nil, is called with a description of a flood of requests: see check_flood.go. It must not call the
+	// Observer either.
+	OnFlood func(string)
 }
 
 // A cluster is the state that all checkers share: the models of the servers, and the findings so far.
@@ -37,7 +40,8 @@ type cluster struct {
 	hadTerm   [preVote + 1]bool
 	lastStart event    // the last Start that accepted a command, which a flood may push out of the event log
 	failure   Kind     // set once a failure is being explained
-	diagnosis *Finding // of that failure, or nil
+	diagnosis *Finding // what the messages say about that failure, or nil
+	source    Source   // of that diagnosis
 	covered   map[CoveragePoint]bool
 
 	termBegan     map[int]time.Duration // when a term was first seen

@@ -51,6 +51,7 @@
 //	check_votes.go           voters and their terms
 //	check_append.go          followers and their logs
 //	check_backtracking.go    how leaders move nextIndex
+//	check_flood.go           leaders that send acknowledged entries without end
 //	check_commit.go          committing and applying
 //	check_snapshots.go       the bytes and the index of a snapshot
 //	check_results.go         the term that Start and GetState return
@@ -86,6 +87,7 @@
 //	observer_server.go       does the same for all other events
 //	progress*.go             the first step of progress that did not happen
 //	slips.go                 a request without its term or its sender, and a timeout in the wrong unit
+//	precedence.go            the order of all sources of a diagnosis
 //	cause.go                 decides which finding, if any, is the cause of a failed test
 //	unsent.go                the findings that a lower-case field can cause
 //	explain.go               the explanation of a failed test
@@ -94,13 +96,13 @@
 //
 // Search for the words of the wrong sentence. A diagnosis with a rule comes from a checker, and cause.go chose it. One
 // with the label "Stalled" comes from a step in progress*.go, and firstMissingStep chose that. Whether it outranks
-// a lock, a service's rule or a slip is decided in engine.Diagnose.
+// a lock, a service's rule or a slip follows from the list in precedence.go.
 //
 // The line after "Code:" is the first remark that chainBuilder.answer collects. That is a deviation from Figure 2 if
 // firstDeviation finds one, as in "changed x from 1 to 0" or "x stayed 0". Otherwise it is the first remark of the
 // diagnosis's query, which queriesOf lists for a rule, and which a stall passes to progress.stalled. In either
-// case, startAtCaller may move it from a helper to the call. A remark from addCause outranks both, and a report with a
-// note from progress_notyet.go has no such line.
+// case, startAtCaller may move it from a helper to the call. A remark from addCause outranks both. A report has no
+// such line if that remark isNearby, or if it has a note from progress_notyet.go.
 //
 // To add a rule, describe it in a catalog file, report it from a checker, and add a mutant that violates it to package
 // mutants. Package internal/variants checks that correct Rafts cause no findings.

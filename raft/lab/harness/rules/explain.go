@@ -22,7 +22,7 @@ type Explanation struct {
 
 // Explain explains a failure by a finding that is connected to it, if there is one: see cause.go.
 func (o *Observer) Explain(kind Kind) Explanation {
-	var slip, stall, unfinished *Finding
+	var found [SourceCount]*Finding
 	o.checkAtEnd(func() {
 		o.appendChecker.onFailure(slices.Collect(maps.Values(o.inFlight)))
 		isLargest := func(e *event) bool { return e.kind == saved && e.stateSize >= o.largestSave }
@@ -31,25 +31,31 @@ func (o *Observer) Explain(kind Kind) Explanation {
 				o.largestSave)
 		}
 		p := o.newProgress()
-		slip = p.unsetTerm(kind)
-		stall, unfinished = p.firstMissingStep(kind), cmp.Or(p.unfinished(kind), p.keepLeaders(kind))
+		found[UnsetTerm] = cmp.Or(p.unsetTerm(kind), p.unraisedTerm(kind))
+		found[MissingStep] = p.firstMissingStep(kind)
+		found[UnfinishedWork] = cmp.Or(p.unfinished(kind), p.keepLeaders(kind))
 	})
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.startsAtTwoLeaders(kind) {
 		kind = TwoLeaders
 	}
-	o.failure, o.diagnosis = kind, cmp.Or(slip, o.certainCause(kind), o.brokenRule(kind), stall, unfinished)
+	found[Violation], found[SuspectedRule] = o.certainCause(kind), o.brokenRule(kind)
+	o.failure = kind
+	o.source, o.diagnosis = strongest(found)
 	main := o.cause(kind, o.isPlausible)
 	e := Explanation{Diagnosis: o.diagnosis, Finding: main, Trace: o.diagram(nil), Timeline: o.timeline(main, maxShown)}
 	if r := e.Timeline.Recording; r != nil && r.builder.ownDiagnosis() != nil {
 		e.Diagnosis = r.builder.ownDiagnosis()
 	} else if d := e.Diagnosis; d != nil && d.Rule != "" {
 		e.Trace, e.Code = o.diagram(d), o.codeOf(d)
-	} else if slip == nil && slices.ContainsFunc(o.unread, unreadField.isPosition) && hasSteps(kind) {
+	} else if o.source != UnsetTerm && slices.ContainsFunc(o.unread, unreadField.isPosition) && hasSteps(kind) {
 		e.Timeline.RemoveLines() // the step that is missing may be in the messages that the lab cannot read
 	} else if d != nil {
 		e.Code = d.code
+	}
+	if !e.Timeline.endsAtViolation() {
+		e.Timeline.End = max(e.Timeline.End, milliseconds(o.now))
 	}
 	e.Also = o.secondaryFindings(main, kind)
 	e.Unread = o.unreadText()

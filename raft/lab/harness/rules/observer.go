@@ -22,6 +22,7 @@ type Observer struct {
 	voteChecker   *voteChecker
 	appendChecker *appendChecker
 	backtrack     *backtrackChecker
+	floods        *floodChecker
 	commitChecker *commitChecker
 	snapshots     *snapshotChecker
 	timing        *timingChecker
@@ -56,6 +57,7 @@ func New(cfg Config) *Observer {
 		cluster: c, awaiting: matrix[*call](n), rejected: matrix[*call](n), newestSentAt: make([]time.Duration, n),
 	}
 	o.backtrack = &backtrackChecker{cluster: c, appendChecker: o.appendChecker, searches: matrix[backtrack](n)}
+	o.floods = &floodChecker{cluster: c, repetitions: matrix[repetition](n)}
 	o.commitChecker = &commitChecker{
 		cluster: c, states: make([]commitState, n), startResults: map[any][]entryID{},
 		firstApplied: map[int]firstApply{},

@@ -222,6 +222,7 @@ func (o *Observer) onReplied(c *call, s *server) {
 	case appendEntries:
 		o.appendChecker.onReply(c, known)
 		o.backtrack.onReply(c)
+		o.floods.onReply(c)
 		o.commitChecker.onReply(c, s)
 	case installSnapshot:
 		o.commitChecker.onReply(c, s)

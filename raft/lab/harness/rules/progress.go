@@ -19,6 +19,13 @@ var stalls = []Kind{NoLeader, NoAgreement, Stalled, Timeout, Unstable}
 // hasSteps reports whether a missing step can explain a kind of failure. Needless elections also send too many RPCs.
 func hasSteps(kind Kind) bool { return slices.Contains(stalls, kind) || kind == TooManyRPCs }
 
+// termsDiffer reports whether a test has failed because GetState has just returned different terms.
+func (c *cluster) termsDiffer(kind Kind, events []event) bool {
+	return kind == BadState && slices.ContainsFunc(events, func(e event) bool {
+		return e.kind == stateSeen && c.now-e.at < handOver
+	})
+}
+
 // A progress examines the events since the test last changed the network or the set of running servers.
 type progress struct {
 	*cluster
@@ -49,6 +56,9 @@ func changesCluster(e event) bool {
 
 // firstMissingStep returns the diagnosis of a stall, or nil if the messages show no missing step or there is no stall.
 func (p *progress) firstMissingStep(kind Kind) *Finding {
+	if p.termsDiffer(kind, p.recent) { // an election was under way, although nothing had failed
+		return p.stayLeader()
+	}
 	if !hasSteps(kind) {
 		return nil
 	}

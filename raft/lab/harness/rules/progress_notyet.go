@@ -74,7 +74,7 @@ func (o *Observer) NotYet(kind Kind, t *Timeline) (n *NotYet) {
 		n = cmp.Or(o.nothingApplied(kind), o.logsNotCompared(kind), o.nothingDecoded(isRecorded), o.snapshotNotSaved(kind),
 			o.snapshotNotSent(kind), o.snapshotNotApplied(kind))
 	})
-	if n != nil && n.doneBy != nil && isRecorded && t.Recording.Code != nil && record.Sites(n.doneBy) != nil {
+	if n != nil && n.doneBy != nil && isRecorded && len(t.Recording.Chain) > 0 && record.Sites(n.doneBy) != nil {
 		return nil
 	}
 	return n

@@ -16,7 +16,7 @@ import (
 // to inferred from its messages. The timeline then also has events of kind "ran".
 type Recording struct {
 	// Chain has the writes and decisions behind the diagnosis, in chronological order. Code is the line to look at
-	// first, and Start its execution.
+	// first, and Start its execution. They are set only if the evidence singles out that line.
 	Chain []Remark  `json:"chain,omitempty"`
 	Code  *Code     `json:"code,omitempty"`
 	Start record.ID `json:"start,omitempty"`
@@ -55,8 +55,12 @@ type Remark struct {
 	isPlace bool
 	// isCause is set if the text says what went wrong. A deviation, which rests on guessed roles, cannot outrank that.
 	isCause bool
+	// isNearby is set if the line only ran near the failure, and would have done the same in a correct Raft.
+	isNearby bool
 	// only is set if just one of the line's values matters.
 	only *record.Value
+	// condition is set if the remark says how that condition was decided.
+	condition *record.Value
 }
 
 // A RecordedSite is a statement. End is its last line, and Count is how often it ran.

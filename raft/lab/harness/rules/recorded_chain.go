@@ -3,6 +3,7 @@ package rules
 import (
 	"cmp"
 	"fmt"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,6 +21,8 @@ import (
 //  3. If a variable on the way is not what Figure 2 prescribes (recorded_deviations.go), the wrong or missing write is
 //     the place to start, unless the answer names a cause itself. Otherwise the answer is.
 //  4. If that line is in a helper and uses only its parameters, the place to start moves to the call.
+//  5. If that line only ran nearby, there is no place to start. A student believes a report, so an innocent line costs
+//     more than none. The lines are then listed as the places that the lab has watched.
 
 const (
 	// maxRemarks limits the remarks of a chain, and maxAnswers those whose operands are followed.
@@ -57,40 +60,50 @@ func (b *recordingBuilder) newChain(offender *record.Server, before int) *chainB
 	return &chainBuilder{recordingBuilder: b, offender: offender, before: before}
 }
 
-// explain fills in the lines for the run's diagnosis, panic or blocked lock.
+// explain fills in the lines for the run's panic, or else for the strongest source that applies.
 func (b *recordingBuilder) explain() {
-	q, d := b.newChain(b.server(-1), endOfRun), b.diagnosis
-	blocked := b.recorded.Blockages(longWait)
+	q, blocked := b.newChain(b.server(-1), endOfRun), b.recorded.Blockages(longWait)
 	if b.recorded.HasPanicked { // a panic unwinds its functions without unlocking
 		blocked = nil
 	}
-	switch {
-	case b.recorded.Panic != nil && (d == nil || b.failure == Panicked):
+	if b.recorded.Panic != nil && (b.diagnosis == nil || b.failure == Panicked) {
 		q.answer(panicked)
-	case len(blocked) > 0 && outweighs(blocked[0], d):
-		b.explainLock(blocked[0])
-		blocked = blocked[1:]
-	case b.explainTimeout():
-	case d == nil:
-		if !b.explainSubmit() {
-			q.answer(lastResult)
+		return
+	}
+	for source := range SourceCount {
+		switch {
+		case source == LockHolder && len(blocked) > 0 && outweighs(blocked[0], b.diagnosis):
+			b.explainLock(blocked[0])
+			blocked = blocked[1:]
+		case source == WrongTimeout && b.explainTimeout():
+		case source == WaitingSubmit && b.explainSubmit():
+		case source == b.source:
+			q.explainFinding(b.diagnosis)
+		default:
+			continue
 		}
-	case d.ask != nil:
-		q.offender = b.server(d.Server)
+		b.addLocks(blocked)
+		return
+	}
+	q.answer(lastResult)
+}
+
+// explainFinding fills in the lines for a diagnosis that the messages show.
+func (q *chainBuilder) explainFinding(d *Finding) {
+	q.offender = q.server(d.Server)
+	if d.ask != nil {
 		q.answer(d.ask)
-	default:
-		q.offender = b.server(d.Server)
-		for _, position := range d.evidence {
-			if i := position - b.events.first(); i >= 0 && i < len(b.history) {
-				q.event = &b.history[i]
-				q.evidence, q.before = append(q.evidence, *q.event), endOf(q.event.mark)
-			}
-		}
-		if q.event != nil {
-			q.answer(queriesOf(d.Rule)...)
+		return
+	}
+	for _, position := range d.evidence {
+		if i := position - q.events.first(); i >= 0 && i < len(q.history) {
+			q.event = &q.history[i]
+			q.evidence, q.before = append(q.evidence, *q.event), endOf(q.event.mark)
 		}
 	}
-	b.addLocks(blocked)
+	if q.event != nil {
+		q.answer(queriesOf(d.Rule)...)
+	}
 }
 
 // outweighs reports whether a blocked lock explains a failure better than a diagnosis, which may be nil.
@@ -119,6 +132,9 @@ func (q *chainBuilder) answer(queries ...query) {
 		n := min(len(d.chain), maxRemarks/2)
 		q.chain = slices.Concat(d.chain[:n], answers, q.chain, d.chain[n:])
 	}
+	if len(q.chain) > 0 && q.onlyTestsTimer(q.chain[0]) {
+		q.chain[0].isNearby = true
+	}
 	q.startAtCaller()
 	q.setChain(q.chain)
 	for _, server := range q.recorded.SortedServers() {
@@ -128,10 +144,31 @@ func (q *chainBuilder) answer(queries ...query) {
 	}
 }
 
+// onlyTestsTimer reports whether a remark is about a condition that the election timer has decided. Such a condition
+// takes part in every election and in every stall, whichever line has set the timer or has failed to.
+func (q *chainBuilder) onlyTestsTimer(r Remark) bool {
+	// In a run without an election, the timer is known only by its type.
+	isTime := func(v *record.Value) bool {
+		return v.Variable != nil && v.Variable.GoType == reflect.TypeFor[time.Time]()
+	}
+	return r.condition != nil && slices.ContainsFunc(decisive(r.condition), func(v *record.Value) bool {
+		return q.dependsOn(v, timerVar) || slices.ContainsFunc(flowInto(v), isTime)
+	})
+}
+
+// addNearby runs a query whose lines nothing singles out.
+func (q *chainBuilder) addNearby(ask query) {
+	first := len(q.chain)
+	ask(q)
+	for i := first; i < len(q.chain); i++ {
+		q.chain[i].isNearby = true
+	}
+}
+
 // startAtCaller puts a call at the front of the chain, if that call has supplied all operands of the first line. Such a
 // line, as in an assertion or a setter, only does what it is told.
 func (q *chainBuilder) startAtCaller() {
-	if len(q.chain) == 0 || q.chain[0].isPlace {
+	if len(q.chain) == 0 || q.chain[0].isPlace || q.chain[0].isNearby {
 		return
 	}
 	e := q.chain[0].Line.Execution()
@@ -149,12 +186,19 @@ func (q *chainBuilder) startAtCaller() {
 var callsPanic = regexp.MustCompile(`^(panic\(|log\.Panic)`)
 
 // usesOnlyParameters reports whether a statement reads a parameter, and neither another variable nor a field or the
-// result of a method.
+// result of a method. In x = max(x, parameter), the old value of x does not count.
 func usesOnlyParameters(s *record.Site) bool {
 	isParameter := func(o *record.Operand) bool {
 		return s.Function[0].Has(func(parameter *record.Operand) bool { return parameter.Text == o.Text })
 	}
+	isMax := func(o *record.Operand) bool { return o != nil && o.Kind == record.Call && o.Name == "max" }
+	isOldValue := func(o *record.Operand) bool {
+		return isMax(o.Parent) && s.Has(func(w *record.Operand) bool { return w.IsWrite() && w.Text == o.Text })
+	}
 	isOther := func(o *record.Operand) bool {
+		if isMax(o) || isOldValue(o) {
+			return false
+		}
 		return o.Kind == record.Var && !isParameter(o) || !o.IsWrite() && strings.Contains(o.Text, ".")
 	}
 	return s.Has(func(o *record.Operand) bool { return o.Kind == record.Var }) && !s.Has(isOther)
@@ -163,7 +207,7 @@ func usesOnlyParameters(s *record.Site) bool {
 // setChain fills in Chain, Code and Start from remarks in the order of their relevance.
 func (b *recordingBuilder) setChain(chain []Remark) {
 	b.Chain, b.Code, b.Start = nil, nil, 0
-	if len(chain) > 0 {
+	if len(chain) > 0 && !chain[0].isNearby {
 		b.Code, b.Start = chain[0].Code, chain[0].Line
 	}
 	for _, r := range chain {
@@ -359,7 +403,9 @@ func (q *chainBuilder) whyUnchanged(r role, e *event) {
 	wasAssigned := slices.ContainsFunc(ran, func(e *record.Execution) bool { return target(e.Site) || e.ID == w.ID })
 	if wasAssigned {
 		if r == matchVar { // a leader may go on to assign its own element, to no effect
-			ran = slices.DeleteFunc(ran, func(e *record.Execution) bool { return e.Step == w.Step && e.ID > w.ID })
+			ran = slices.DeleteFunc(ran, func(e *record.Execution) bool {
+				return e.Step == w.Step && e.ID > w.ID || e.ID != w.ID && target(e.Site) && e.Has(isOwnID)
+			})
 		}
 		q.whyNot(ran, target)
 		q.addWrite(w)
@@ -383,7 +429,7 @@ func (q *chainBuilder) whyUnchanged(r role, e *event) {
 
 // companions lists, for a variable, the others that usually change along with it.
 var companions = map[role][]role{
-	termVar: {voteVar, stateVar}, voteVar: {termVar, stateVar}, stateVar: {termVar, voteVar, nextVar},
+	termVar: {stateVar, voteVar}, voteVar: {termVar, stateVar}, stateVar: {termVar, voteVar, nextVar},
 	nextVar: {matchVar}, matchVar: {nextVar},
 }
 

@@ -222,7 +222,7 @@ func (q *chainBuilder) addCondition(condition *record.Value, about ...role) {
 			break
 		}
 	}
-	q.add(e.Line, q.conditionText(condition))
+	q.add(e.Line, q.conditionText(condition)).condition = condition
 }
 
 // addGuard adds the nearest guard of a line that depends on all the given variables. e may be nil.

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"slices"
 
 	"tabraft/raft/lab/harness/record"
@@ -13,17 +14,22 @@ import (
 // firstDeviation returns the remarks about the earliest deviation behind the answer, or nil.
 func (q *chainBuilder) firstDeviation() (first *chainBuilder) {
 	const maxReads = 24
+	var unset *chainBuilder // Figure 2 prescribes nothing for such a field, so it counts last
 	for _, r := range q.reads[:min(maxReads, len(q.reads))] {
 		if q.idOf(r.server) < 0 {
 			continue
 		}
 		d := q.newChain(r.server, r.seq)
 		d.addDeviation(r)
-		if len(d.chain) > 0 && (first == nil || d.chain[0].Line < first.chain[0].Line) {
+		switch {
+		case len(d.chain) == 0:
+		case r.variable == nil:
+			unset = cmp.Or(unset, d)
+		case first == nil || d.chain[0].Line < first.chain[0].Line:
 			first = d
 		}
 	}
-	return first
+	return cmp.Or(first, unset)
 }
 
 // addDeviation adds the deviation from which a read got its value, if there is one.
@@ -47,7 +53,7 @@ func (q *chainBuilder) addDeviation(at read) {
 		notPersisted(r)(q)
 	case unmet != nil && r == voteVar && q.grantsWithoutStoring(unmet, w):
 		q.addField(unmet, successField)
-	case unmet != nil && r == logVar && q.lacksPrevious(unmet): // the request should have been rejected
+	case unmet != nil && r == logVar && unmet.kind == handled && q.lacksPrevious(unmet): // the request should have been rejected
 		q.evidence = []event{*unmet}
 		accepted(logVar)(q)
 	case unmet != nil:
@@ -100,6 +106,16 @@ func (q *chainBuilder) whyRuledOut(r role, w *record.Write) {
 	for r != voteVar && isInherited(w) { // a vote is not computed from the previous one
 		w = w.Previous
 	}
+	// A leader backs up beyond the start of its log only if a follower has rejected a request for index 0.
+	rejection := lastEvent(q.history, func(e *event) bool {
+		return e.mark.Step == w.Step && e.is(replied, appendEntries) && e.reply.no && e.args.index == 0 &&
+			e.reply.term <= e.args.term
+	})
+	if r == nextVar && rejection != nil {
+		if q.event = q.stepOfCall(rejection, handled); q.event != nil {
+			refused(q)
+		}
+	}
 	q.whyWritten(w)
 }
 
@@ -128,7 +144,8 @@ func (q *chainBuilder) firstUnmet(r role, w *record.Write) (first *event) {
 			continue
 		}
 		if slices.ContainsFunc(q.valuesAfter(r, e), expectation) {
-			wasRight[element] = r != logVar // damage to a log lasts, even if later entries are appended correctly
+			// Damage to a log lasts, even if later entries are appended correctly.
+			wasRight[element] = r != logVar && endOf(e.mark) <= q.before
 			continue
 		}
 		foundGrantedVote := r == voteVar && first != nil && first.reply.yes

@@ -106,7 +106,12 @@ func isFollower(state *record.Write) bool { return state.Value == firstValue(sta
 // expectedLog follows steps 2 to 4 of AppendEntries: the log has "an entry at prevLogIndex whose term matches
 // prevLogTerm", "delete the existing entry and all that follow it", and "Append any new entries not already in the
 // log".
+//
+// A leader's new entry has the "term when entry was received by leader".
 func (b *recordingBuilder) expectedLog(s situation) expectation {
+	if s.kind == started && s.old.Step == s.mark.Step && s.old.Log != nil && len(s.old.Log.Runs) > 0 {
+		return func(*record.Write) bool { return s.old.Log.Runs[len(s.old.Log.Runs)-1][0] == s.term.Int }
+	}
 	if !s.accepts(appendEntries) || len(s.entries) == 0 {
 		return nil
 	}

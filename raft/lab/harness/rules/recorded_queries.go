@@ -50,7 +50,9 @@ func queriesOf(rule Rule) []query {
 		return []query{returnedTerm}
 	case StartIndex:
 		return []query{misplaced}
-	case AppliedUncommitted, CommitUnchecked, OldTermCommit, CommitWithoutMajority:
+	case CommitWithoutMajority:
+		return []query{func(q *chainBuilder) { q.consider(matchVar) }, lastWrite(commitVar), applier}
+	case AppliedUncommitted, CommitUnchecked, OldTermCommit:
 		return []query{lastWrite(commitVar), applier}
 	case AppliedGap:
 		return []query{behindSinceRestart, overtaken, applier}
@@ -223,7 +225,11 @@ func refused(q *chainBuilder) {
 // whyIdle is like whyNot, for work that a loop should have done after a write, which may be nil. If no condition
 // skipped the work, then the loop has ended, was not woken, or was never started.
 func (q *chainBuilder) whyIdle(ran []*record.Execution, target siteFilter, due *record.Write) {
-	if q.whyNot(ran, target) {
+	if done := lastOf(ran, target); done != nil { // the work has begun, so the line that has kept it from ending is another
+		q.addNearby(func(q *chainBuilder) { q.why(done) })
+		return
+	}
+	if q.addBlocker(ran, target) {
 		return
 	}
 	loops := map[string]bool{} // the functions that lead to the work, and wait in between
@@ -236,17 +242,21 @@ func (q *chainBuilder) whyIdle(ran []*record.Execution, target siteFilter, due *
 	wasNotWoken := isWaiting && due != nil && last.ID <= due.ID
 	if last != nil && !wasNotWoken {
 		q.addBlocker(last.Step.Executions(), target)
-		q.add(last.Line, "reached this line").isPlace = true
+		reached := q.add(last.Line, "reached this line")
+		reached.isPlace, reached.isNearby = true, isWaiting
 		q.addGuard(last)
 	}
 	uncalled := q.newChain(q.offender, q.before)
 	head := uncalled.addUncalled(target)
 	wasNotStarted := head != nil && loops[head.Func]
 	isLeadersLoop := due != nil && q.isWriteOf(q.officeVar())(due) // an election may have to start it, not Make
-	if wasNotStarted && !isLeadersLoop && len(q.offender.Variables) > 0 {
-		q.addEnd(firstValue(q.offender.Variables[0].Last).Step, ", and did not start "+head.Name())
+	if wasNotStarted && !isLeadersLoop {
+		q.addEnd(q.firstStep(), ", and did not start "+head.Name())
 	}
 	q.addWrite(due)
+	if due != nil && !wasNotWoken && !wasNotStarted {
+		q.chain[len(q.chain)-1].isNearby = true
+	}
 	q.addLastHeld(ran, func(s *record.Site) bool { return last == nil && s.InFunction(waits) != nil })
 	q.addStatement(last)
 	if len(q.chain) == 0 && len(loops) > 0 { // as in the skeleton, whose loop only sleeps

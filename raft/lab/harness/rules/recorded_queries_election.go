@@ -16,8 +16,10 @@ func tookOffice(q *chainBuilder) {
 	state, term := q.valueAt(q.event.server, q.officeVar(), q.before), q.valueAt(q.event.server, termVar, q.before)
 	changedAfterTerm := state != nil && term != nil && state.Seq > term.Step.End
 	if changedAfterTerm && !isFollower(state) {
-		q.addGuard(state.Execution())
-		q.addWrite(state)
+		q.whyElected(state, term)
+		return
+	}
+	if state != nil && term != nil && state.Step == term.Step && q.addOldCount(state, term) {
 		return
 	}
 	q.consider(stateVar)
@@ -73,8 +75,14 @@ func notElected(q *chainBuilder) {
 		notSending(q.event.at + reactionTime)(q)
 		return
 	}
-	// A count from before this vote was right to find no majority.
-	ran = slices.DeleteFunc(ran, func(e *record.Execution) bool { return e.Seq <= q.event.mark.Seq })
+	if q.addEarlyCount() {
+		return
+	}
+	// A count from before this vote was right to find no majority, and the ticker was right to start no election.
+	elections := leadingTo(q.sends(requestVote))
+	ran = slices.DeleteFunc(ran, func(e *record.Execution) bool {
+		return e.Seq <= q.event.mark.Seq || e.IsDecision() && skippedBy(e.Decision(), elections) != nil
+	})
 	if !q.addBlocker(q.ranFor(q.event), leads) && !q.addBlocker(ran, leads) {
 		q.whyUnchanged(q.officeVar(), q.event)
 		// The check for a higher term also skips a write of that variable, but only to become a follower.
@@ -108,7 +116,11 @@ func keptTerm(q *chainBuilder) {
 		return e.IsDecision() && skippedBy(e.Decision(), writes) != nil && skippedBy(e.Decision(), elections) == nil
 	})
 	isRefusal := q.event.is(handled, requestVote) && !q.event.reply.yes
-	if !isRefusal || term == nil || term.Int >= q.event.args.term || i < 0 {
+	if term != nil && q.event.isDelivery() && term.Int >= q.event.receivedTerm() { // the variable has that term
+		q.addNearby(handling(termVar))
+		return
+	}
+	if !isRefusal || term == nil || i < 0 {
 		handling(termVar)(q)
 		lastWrite(termVar)(q)
 		return
@@ -134,6 +146,20 @@ func campaigned(q *chainBuilder) {
 	q.addGuard(q.event.mark.Message.Execution(), q.officeVar())
 }
 
+// campaignedAsLeader is like campaigned, for a server that was the leader.
+func campaignedAsLeader(q *chainBuilder) {
+	guards := guardsOf(q.event.mark.Message.Execution())
+	checksRole := slices.ContainsFunc(guards, func(g *record.Execution) bool {
+		return q.dependsOn(g.Result(0), q.officeVar())
+	})
+	first := len(q.chain)
+	campaigned(q)
+	if !checksRole && len(q.chain) > first {
+		q.chain[first].Text += ", and no condition checked whether the server leads"
+		q.chain[first].isCause, q.chain[first].condition = true, nil
+	}
+}
+
 // timedOut asks why the event, an accepted request, did not prevent an election.
 func timedOut(election *event) query {
 	return func(q *chainBuilder) {
@@ -142,9 +168,36 @@ func timedOut(election *event) query {
 			q.addBlocker(ran, q.resetsTimer)
 			q.addEnd(q.event.mark.Step, "")
 		}
+		first, sinceRequest := len(q.chain), election.at-q.event.at
 		q.event = election
 		campaigned(q)
+		if first == 0 && len(q.chain) > 0 && isBeforeTimeout(q.chain[0], sinceRequest) {
+			q.chain[0].Text += ", although the timeout had not elapsed"
+			q.chain[0].isCause, q.chain[0].condition = true, nil
+		}
 	}
+}
+
+// isBeforeTimeout reports whether a remark's condition has read a deadline in the future, or a server's timeout that is
+// longer than the time since the timer was reset.
+func isBeforeTimeout(r Remark, sinceReset time.Duration) bool {
+	var now time.Time
+	var times []time.Time
+	for _, v := range flowInto(r.condition) {
+		switch data := v.Data.(type) {
+		case time.Duration:
+			if v.Variable != nil && data > sinceReset+handOver {
+				return true
+			}
+		case time.Time:
+			if v.Kind == record.Call && v.Name == "Now" {
+				now = data
+			} else {
+				times = append(times, data)
+			}
+		}
+	}
+	return !now.IsZero() && slices.ContainsFunc(times, now.Before)
 }
 
 // resetsTimer selects the writes of the election timer. A Raft without such a variable uses a time.Timer or a channel.
@@ -177,29 +230,33 @@ func notSending(until time.Duration) query {
 	}
 }
 
-// addLongSleep adds the line at which the loop that sent the event's heartbeat has slept past a time, and reports
-// whether there is one.
+// addLongSleep adds the line at which a loop that sends heartbeats has slept from the event until past a time, and
+// reports whether there is one.
 func (q *chainBuilder) addLongSleep(until time.Duration) bool {
-	if !q.event.is(sent, appendEntries) {
-		return false
+	// A loop that sends heartbeats only by way of an election is right to sleep long.
+	heartbeats, elections := leadingTo(q.sends(appendEntries)), leadingTo(q.sends(requestVote))
+	isHeartbeat := func(s *record.Site) bool {
+		_, sends := heartbeats[s]
+		_, isElection := elections[s]
+		return sends && !isElection
 	}
-	send := q.callInLoop()
-	if send == nil {
-		return false
+	hasGoneOn := map[record.ID]bool{} // by call, because the loops of earlier terms may still run
+	for _, e := range slices.Backward(q.ranBetween(q.event.at-maxTimeout, until)) {
+		isStillThere := !hasGoneOn[e.CalledBy]
+		hasGoneOn[e.CalledBy] = true
+		if !isStillThere || !calls("Sleep")(e.Site) || e.At > q.event.at+handOver {
+			continue
+		}
+		line := e
+		if call := e.CalledBy.Execution(); call != nil && e.Caller != nil && e.InFunction(isHeartbeat) == nil {
+			line = call // the skeleton's ticker sleeps in a helper
+		}
+		if line.InFunction(isHeartbeat) != nil && (line == e || !hasGoneOn[line.CalledBy]) {
+			q.addCause(line.Line, "slept here for more than "+millis(until-e.At))
+			return true
+		}
 	}
-	if _, isElection := leadingTo(q.sends(requestVote))[send.Site]; isElection { // that loop is right to sleep long
-		return false
-	}
-	// The loops of earlier terms may still run, but other calls have started them.
-	loop := slices.DeleteFunc(q.ranBetween(send.At, until), func(e *record.Execution) bool {
-		return e.Func != send.Func || e.CalledBy != send.CalledBy
-	})
-	sleep := lastOf(loop, calls("Sleep"))
-	if sleep == nil || sleep != loop[len(loop)-1] || sleep.At > send.At+handOver {
-		return false
-	}
-	q.addCause(sleep.Line, "slept here for more than "+millis(until-sleep.At))
-	return true
+	return false
 }
 
 // sendingLoop asks for the line of callInLoop.

@@ -19,6 +19,10 @@ func misstatedLog(q *chainBuilder) {
 	if line == nil {
 		return
 	}
+	if e.args.index == 0 && e.args.rawTerm > 0 { // no entry has that index
+		q.addField(e, logTermField)
+		return
+	}
 	log, isNumbered := q.logAt(e.server, line.Seq)
 	if !isNumbered {
 		return
@@ -112,6 +116,7 @@ func notApplied(index int) query {
 			ran := slices.DeleteFunc(q.ranBetween(from.At, from.At+reactionTime), func(e *record.Execution) bool {
 				return e.ID < from.ID
 			})
+			q.addUselessSend(ran)
 			q.whyIdle(ran, appliesCommands, commit)
 			return
 		}
@@ -126,12 +131,41 @@ func notApplied(index int) query {
 	}
 }
 
+// addUselessSend adds the reason why the last send of an ApplyMsg could not deliver a command, if there is one.
+func (q *chainBuilder) addUselessSend(ran []*record.Execution) {
+	for _, e := range slices.Backward(ran) {
+		message := applyMessage(e)
+		if message == nil {
+			continue
+		}
+		isSet := func(name string) bool {
+			field := reflect.ValueOf(message.Data).FieldByName(name)
+			return field.Kind() == reflect.Bool && field.Bool()
+		}
+		hasFlag := reflect.ValueOf(message.Data).FieldByName("CommandValid").IsValid()
+		channel := message.Parent.Children[0]
+		if value := e.ValueOf(channel); value != nil && isNilChannel(value.Data) && q.firstStep() != nil {
+			q.addCause(lastOuterLine(q.firstStep()), fmt.Sprintf("ended without storing applyCh, so the channel `%s` is nil",
+				channel.Text))
+			q.add(e.Line, "waits forever to send on that nil channel").isPlace = true
+		} else if hasFlag && !isSet("CommandValid") && !isSet("SnapshotValid") {
+			q.addCause(e.Line, "sent an ApplyMsg whose CommandValid is false, which the service ignores")
+		}
+		return
+	}
+}
+
+func isNilChannel(data any) bool {
+	v := reflect.ValueOf(data)
+	return v.Kind() == reflect.Chan && v.IsNil()
+}
+
 // applier asks for the ApplyMsgs in the evidence.
 func applier(q *chainBuilder) {
 	for _, e := range slices.Backward(q.evidence) {
 		if message := q.sendOf(&e); e.isApply() && message != nil {
 			send := message.Ref.Execution()
-			q.add(send.Line, fmt.Sprintf("sent index %d to the service", e.index))
+			q.add(send.Line, fmt.Sprintf("sent index %d to the service", e.index)).isNearby = true
 			q.addGuard(send)
 			other := q.newChain(send.Step.Server, send.Seq)
 			other.consider(logVar, appliedVar)

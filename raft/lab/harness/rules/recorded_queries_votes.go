@@ -2,6 +2,7 @@ package rules
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -11,11 +12,108 @@ import (
 	"tabraft/raft/lab/harness/record"
 )
 
-// This file has the query about a candidate that counts its votes only after all replies. The event is the reply with
-// its last vote.
+// This file has the queries about a candidate's count of votes: one that is too high, too early, or waits for all
+// replies.
+
+// whyElected adds the count with which a candidate took office without a majority. state and term are the last writes
+// of those variables.
+func (q *chainBuilder) whyElected(state, term *record.Write) {
+	if q.addOldCount(state, term) {
+		return
+	}
+	ask := func(q *chainBuilder) {
+		q.addGuard(state.Execution())
+		q.addWrite(state)
+	}
+	// If the count was a majority, its condition was right, and an earlier line has counted too much.
+	if count := q.countBehind(state); count != nil && q.isMajority(count.Data.(int)) {
+		q.addNearby(ask)
+	} else {
+		ask(q)
+	}
+}
+
+// countBehind returns the count of votes in the condition that allowed a write, or nil. It is a number that was last
+// changed by an increment.
+func (q *chainBuilder) countBehind(state *record.Write) *record.Value {
+	guard := state.Execution().Guard()
+	if guard == nil {
+		return nil
+	}
+	for _, v := range flowInto(guard.Result(0)) {
+		_, isNumber := v.Data.(int)
+		hasOtherRole := v.Variable != nil && slices.Contains(q.roles[:], v.Variable.Name)
+		if source := v.Source().Value(); isNumber && !hasOtherRole && source != nil && source.Kind == record.Update {
+			return v
+		}
+	}
+	return nil
+}
+
+// addOldCount adds the start of an election, if the count that won it is a variable which began above one vote. It
+// reports whether that is so.
+func (q *chainBuilder) addOldCount(state, term *record.Write) bool {
+	count := q.countBehind(state)
+	if count == nil || count.Variable == nil {
+		return false
+	}
+	// Some Rafts reset the count only after they have released the lock, but always before the first reply.
+	until := state.Seq
+	for _, e := range q.history {
+		if e.server == q.event.server && e.is(replied, requestVote) && e.args.term == term.Int {
+			until = min(until, e.mark.Seq)
+		}
+	}
+	first := count.Variable.Before(until)
+	if first == nil || first.Int <= 1 {
+		return false
+	}
+	line := term.Line
+	if first.Seq > term.Seq {
+		line = first.Line
+	}
+	q.addCause(line, fmt.Sprintf("began the election of term %d with %s = %d, which has votes of earlier terms",
+		term.Int, count.Variable.Name, first.Int))
+	q.addGuard(state.Execution())
+	q.addWrite(state)
+	return true
+}
+
+// addEarlyCount adds the condition that decides about taking office, if it ran only before the event's vote had arrived
+// and no other line could count again. It reports whether that is so.
+func (q *chainBuilder) addEarlyCount() bool {
+	start := q.stepOfCall(q.event, sent)
+	if start == nil {
+		return false
+	}
+	ran := q.ranBetween(start.at-handOver, q.event.at+maxTakeOverTime)
+	toOffice, toElection := leadingTo(q.takesOffice()), leadingTo(q.sends(requestVote))
+	var count *record.Execution
+	for _, e := range ran {
+		if e.IsDecision() && skippedBy(e.Decision(), toOffice) != nil && skippedBy(e.Decision(), toElection) == nil {
+			count = e
+		}
+	}
+	if count == nil || count.Seq > q.event.mark.Seq {
+		return false
+	}
+	skipped := skippedBy(count.Decision(), toOffice)
+	isOtherWay := func(s *record.Site) bool {
+		distance, leads := toOffice[s]
+		hasRun := slices.ContainsFunc(ran, func(e *record.Execution) bool { return e.Site == s })
+		isBeside := s.Func != count.Func && distance == toOffice[skipped]
+		return leads && (isBeside || calls(count.Name())(s) && !hasRun)
+	}
+	if record.Sites(isOtherWay) != nil {
+		return false
+	}
+	q.addCause(count.Line, fmt.Sprintf("%s before the vote of S%d had arrived, and this line did not run again",
+		q.statementText(count), q.event.peer))
+	return true
+}
 
 // awaitsReply is like notElected, for a candidate whose request was still pending when its term ended. If it did not
-// even count its votes after the event, the answer is the line at which it waited.
+// even count its votes after the event, which is the reply with its last vote, the answer is the line at which it waited.
 func awaitsReply(pending *event, end time.Duration) query {
 	return func(q *chainBuilder) {
 		start := q.stepOfCall(q.event, sent)
@@ -36,8 +134,8 @@ func awaitsReply(pending *event, end time.Duration) query {
 				q.add(guard.Line, q.statementText(guard)).isPlace = true
 			}
 			q.addWaitingCall(pending)
-		default: // no condition has seen the vote, so none can be blamed
-			q.addWaitingCall(pending)
+		case !q.addEarlyCount(): // no condition has seen the vote, so none can be blamed
+			q.addNearby(func(q *chainBuilder) { q.addWaitingCall(pending) })
 		}
 	}
 }

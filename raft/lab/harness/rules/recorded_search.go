@@ -68,6 +68,14 @@ func (q *chainBuilder) writes(r role) (all []*record.Write) {
 	return all
 }
 
+// firstStep returns the step in which Make first ran on the offending server, or nil.
+func (q *chainBuilder) firstStep() *record.Step {
+	if len(q.offender.Variables) == 0 {
+		return nil
+	}
+	return firstValue(q.offender.Variables[0].Last).Step
+}
+
 // lastRan returns the offending server's last matching execution before the violation, or nil.
 func (q *chainBuilder) lastRan(matches func(*record.Execution) bool) *record.Execution {
 	for e := range record.Executions(q.before) {

@@ -41,7 +41,7 @@ func (r *Recording) explainService(events []TimelineEvent, cause *Finding, retur
 
 // explainClerk fills an empty chain with the leader's last reply, and the last step of a client.
 func (r *Recording) explainClerk(events []TimelineEvent, client int) {
-	if r != nil && r.Code == nil {
+	if r != nil && len(r.Chain) == 0 {
 		r.replaceChain(events, func(q *chainBuilder) {
 			// The other servers are right to turn the client away.
 			if leads := lastEvent(q.history, func(e *event) bool { return e.is(replied, appendEntries) }); leads != nil {

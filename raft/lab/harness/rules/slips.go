@@ -8,9 +8,8 @@ import (
 	"tabraft/raft/lab/harness/record"
 )
 
-// This file finds two mistakes of a student's first hour: a request whose term is never set, and a duration in the
-// wrong unit. Either one derails whole elections, so the rules and the steps of progress would describe only its
-// consequences.
+// This file finds mistakes of a student's first hour: a term that is never set or raised, and a duration in the wrong
+// unit. Each derails whole elections, so the rules and the steps of progress would describe only its consequences.
 
 // unsetTerm finds a kind of request that has had the term 0 in the whole run, although its sender was in a later term.
 func (p *progress) unsetTerm(kind Kind) *Finding {
@@ -33,6 +32,21 @@ func (p *progress) unsetTerm(kind Kind) *Finding {
 		}
 	}
 	return nil
+}
+
+// unraisedTerm finds a leader whose election had the term 0, if the test has rejected that term.
+func (p *progress) unraisedTerm(kind Kind) *Finding {
+	leads := p.last(func(e *event) bool { return e.kind == stateSeen && e.isLeader && e.term == 0 })
+	if kind != BadState || leads == nil || p.hadTerm[requestVote] {
+		return nil
+	}
+	e := p.lastAt(leads.server, func(e *event) bool { return e.is(sent, requestVote) })
+	if e == nil {
+		return nil
+	}
+	f := p.stalled(e.server, e, handling(termVar), "asked for votes in term 0, and then led in that term")
+	f.Label, f.Hints = LabelCause, ElectionInOldTerm.Hints()
+	return f
 }
 
 // ownTerm returns the term that the event's server states as its own, or 0.
@@ -94,11 +108,7 @@ var UnitHints = []string{"Multiply the number by its unit, as in time.Duration(m
 
 // explainTimeout makes a timeout in the wrong unit the diagnosis, and reports whether there is one.
 func (b *recordingBuilder) explainTimeout() bool {
-	// A test that has just called GetState fails like this if the servers are in different terms.
-	termsDiffer := b.failure == BadState && slices.ContainsFunc(b.history, func(e event) bool {
-		return e.kind == stateSeen && b.now-e.at < handOver
-	})
-	if !hasSteps(b.failure) && !termsDiffer || b.diagnosis != nil && b.diagnosis.Certain {
+	if !hasSteps(b.failure) && !b.termsDiffer(b.failure, b.history) || b.diagnosis != nil && b.diagnosis.Certain {
 		return false
 	}
 	for e := range record.Executions(endOfRun) {

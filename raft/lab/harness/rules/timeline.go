@@ -61,6 +61,10 @@ type TimelineEntry struct {
 
 func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 
+func (t *Timeline) endsAtViolation() bool {
+	return len(t.Events) > 0 && t.Events[len(t.Events)-1]["kind"] == "broken"
+}
+
 // timeline returns up to limit events that end at a finding, or at the end of the run if f is nil. It exceeds the limit
 // if that is necessary to include all evidence.
 func (c *cluster) timeline(f *Finding, limit int) *Timeline {

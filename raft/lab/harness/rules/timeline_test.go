@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"testing"
+	"time"
 )
 
 // If the command that a server applied at an index differs from the one in its log, the timeline records the applied
@@ -63,4 +64,16 @@ func TestTimelineHasNoVerdictForAnAnswerThatCannotBeRead(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Calls of GetState that bring nothing new are no events, so a run can go on long after its last one.
+func TestTimelineOfAStallEndsWithTheRun(t *testing.T) {
+	inScenario(t, func(t *testing.T, p *scenario) {
+		p.GetStateReturned(0, 1, 0, false)
+		time.Sleep(5 * time.Second)
+		p.GetStateReturned(0, 1, 0, false)
+		if end := p.Explain(NoLeader).Timeline.End; end < 5000 {
+			t.Errorf("it ends at %v ms", end)
+		}
+	})
 }

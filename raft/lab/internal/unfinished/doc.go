@@ -11,7 +11,7 @@
 // compile in other orders.
 //
 // beginner.txt has no steps. It is a whole part A in a beginner's style, in which slips_test.go makes one mistake at a
-// time.
+// time. Its mistakes of part B are in declared.txt.
 //
 // To see the reports:
 //

@@ -1,6 +1,7 @@
 // The table of cases for the current gap: each question, the expected answer, and the answer of the student's code.
 
 import { button, h, renew, say, set } from "../../ui/dom";
+import type { Code } from "../../pictures/recording-json";
 import type { Model } from "../model";
 import type { Case } from "./verdicts";
 
@@ -34,7 +35,7 @@ export function gapCases({ gaps, files, runs }: Model): HTMLElement {
   const head = h("thead", {}, h("tr", {}, question, h("th", { scope: "col" }, "Expected"), yours));
   const details = h("details", {}, h("summary", {}, title), why, goToLine, hints, h("table", {}, head, rows));
   const element = h("section", { class: "rows", "aria-label": "The cases of this gap" }, hint, details);
-  let code: Case["code"],
+  let code: Pick<Code, "file" | "line"> | undefined,
     lastState = "";
   /** The student may have scrolled down to the picture. */
   const scrollToTop = () => element.parentElement?.scrollTo(0, 0);
@@ -46,7 +47,7 @@ export function gapCases({ gaps, files, runs }: Model): HTMLElement {
     element.hidden = all.length === 0 || (step!.done && runs.selected?.state === "failed");
     if (!step || element.hidden) return;
     const wrong = all.find(({ right }) => right === false);
-    code = wrong?.code;
+    code = wrong?.code ?? gaps.crashLine(step);
     set(element, "data-state", wrong ? "wrong" : step.done ? "right" : "open");
     const needed = wrong && gaps.wrongPrerequisite(step);
     if (needed) {

@@ -132,7 +132,7 @@ export class Gaps {
     if (this.#cache[key]?.text !== text) this.#cache[key] = { text, list: this.#listOf(list) };
     return this.#cache[key].list;
   }
-  #isSolved = (gap: Gap): boolean => this.#verdicts.ticks.has(gap);
+  #isSolved = (gap: Gap): boolean => this.#verdicts.ticks.has(gap) && !this.#verdicts.untestable.get(gap.number);
   /** Reports whether a gap is judged by its own test cases, rather than by a test of the course. */
   #hasCases = ({ number }: Gap): boolean =>
     Boolean(this.helpOf(number)?.rows.length) && !this.#verdicts.untestable.has(number);
@@ -421,14 +421,14 @@ export class Gaps {
   }
 
   /**
-   * Judges the gaps whose cases cannot run. Such a gap is solved if no failed test implicates it, and all tests of its
-   * part pass, because many wrong answers pass the gap's own test.
+   * Judges the gaps whose cases cannot run, but do not crash. Such a gap is solved if no failed test implicates it, and
+   * all tests of its part pass, because many wrong answers pass the gap's own test.
    */
   #judgeByTests(): void {
     const list = this.#list,
       suspects = this.runs.brokenRules.flatMap((breach) => this.#suspects(breach));
     for (const gap of list.gaps) {
-      if (this.#hasCases(gap)) continue;
+      if (this.#hasCases(gap) || this.#verdicts.untestable.get(gap.number)) continue;
       if (suspects.some(({ number }) => number === gap.number)) this.#verdicts.ticks.remove(gap);
       else if (list.changed(gap) && this.#passesTests(gap)) this.#tick(gap);
     }
@@ -447,10 +447,21 @@ export class Gaps {
     return this.#verdicts.untestable.has(number);
   }
 
+  /** Returns the student's line at which the cases of an unchecked gap have crashed, if that is known. */
+  crashLine({ number }: Gap): Pick<Code, "file" | "line"> | undefined {
+    return this.#verdicts.untestable.get(number)?.calls.find(({ file }) => this.files.resolve(file));
+  }
+
   /** Says why a gap is unchecked, and what to do. */
   whyUnchecked(gap: Gap): string {
     const crash = this.#verdicts.untestable.get(gap.number);
-    if (crash) return `Code outside this gap ends your program: ${crash.message}. Run a test to see where.`;
+    const line = this.crashLine(gap),
+      where = line ? `at ${line.file}:${line.line}` : "in other code";
+    if (crash)
+      return (
+        `Its cases end your program ${where}: ${crash.message}. ` +
+        "The mistake can be there, or in a value that this gap's function has set."
+      );
     const needs = this.folderOf(gap)
       ? "They need the given names in the service, and run it on the lab's Raft, which lacks methods that you added."
       : "They need the given names of the functions and variables.";
@@ -486,11 +497,16 @@ export class Gaps {
   }
 
   /**
-   * The first gap that fails one of its cases, or the gap that makes it fail. A gap after the current one waits until
-   * the student gets there.
+   * The first gap that fails one of its cases, or the gap that makes it fail. A service's own gaps come first, because
+   * their cases do not depend on the student's Raft.
    */
   get wrong(): Gap | undefined {
-    const first = this.#unsolved.find((gap) => this.fails(gap));
+    return this.#firstWrong(this.files.folder) ?? this.#firstWrong("");
+  }
+
+  /** Is like `wrong`, for the gaps of one folder. A gap after the current one waits until the student gets there. */
+  #firstWrong(folder: string): Gap | undefined {
+    const first = this.#unsolved.find((gap) => this.folderOf(gap) === folder && this.fails(gap));
     return first && first.number <= this.#place ? (this.wrongPrerequisite(first) ?? first) : undefined;
   }
 
@@ -559,18 +575,20 @@ export class Gaps {
   }
 
   /**
-   * Returns the gap to blame for a failed test: a gap that fails one of its cases, or contains the panic or the blocked
-   * call, or can violate the reported rule.
+   * Returns the gap to blame for a failed test: a gap that fails one of its cases, or contains the blocked call, or can
+   * violate the reported rule. A panic is blamed only on the gap, or else on the Raft or service, in which it happened.
    */
   blamed({ test, shown, broken, service }: TestRuns): Gap | undefined {
     if (shown?.declaration) return undefined; // a lower-case field is the cause
-    const { wrong } = this,
-      enclosing = shown?.code && !shown.finding?.certain && this.#list.at(shown.code);
+    const enclosing = shown?.code && !shown.finding?.certain ? this.#list.at(shown.code) : undefined,
+      isRight = enclosing && this.#hasCases(enclosing) && this.#isSolved(enclosing),
+      suspected = enclosing && !isRight && this.#isReached(enclosing) ? enclosing : undefined;
+    const { panicIn = "tester" } = shown?.original ?? {};
+    if (shown?.code && panicIn !== "tester") return suspected ?? this.#firstWrong(this.folderOf(shown.code));
     // Raft tests run no service code, and any service fails on a Raft that does not replicate.
-    if (wrong && (!this.folderOf(wrong) || (service && this.runs.replicates))) return wrong;
-    const isRight = enclosing && this.#hasCases(enclosing) && this.#isSolved(enclosing);
-    if (enclosing && !isRight && this.#isReached(enclosing)) return enclosing;
-    return broken ? this.suspect({ test: test.name, rule: broken }) : undefined;
+    const ofService = service && this.runs.replicates ? this.#firstWrong(this.files.folder) : undefined,
+      ofRule = broken ? this.suspect({ test: test.name, rule: broken }) : undefined;
+    return this.#firstWrong("") ?? ofService ?? suspected ?? ofRule;
   }
 
   /**

@@ -163,7 +163,7 @@ export class Debugger {
       for (const step of analysis.steps.filter(isNotable).slice(-allStepsLimit)) analysis.visible.add(step);
     const change = this.investigation.whatIf?.variant.changes.at(-1);
     this.#tracks = other && change ? compare(outcome!, other, change) : [analysis];
-    this.#toFault.hidden = !this.#tracks.some(({ fault }) => fault);
+    this.#toFault.hidden = !this.#tracks.some(({ fault, tags }) => fault && tags.get(fault)?.kind === "fault");
     this.#trace.show(this.#tracks);
     const ending = [...(this.#tracks[1]?.tags ?? [])].find(([, { kind }]) => kind === "fault" || kind === "passed");
     if (ending) this.#trace.select(ending[0]); // scrolls far enough to show how the "what if" run ends
@@ -236,6 +236,8 @@ export class Debugger {
     const written = histories(timeline, step.end, step.at, now?.id);
     this.#variables.draw(timeline, step, written, this.#linesConcerned(withRaft), withRaft);
     this.#state.replaceChildren(withRaft || !timeline.recording ? this.#logs(timeline, step, written, index) : "");
+    const hasState = [this.#state, this.#variables.element].some(({ textContent }) => textContent);
+    this.#stateTitle.hidden = !hasState && this.#shards.element.hidden;
   }
 
   /** Returns the lines whose variables matter now, the most important first. Stepping does not change their order. */

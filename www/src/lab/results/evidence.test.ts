@@ -70,7 +70,7 @@ test("a failure shows its evidence, and folds heartbeats and uninvolved servers"
 test("a failure without evidence shows the last steps and the end of the run", () => {
   assert.deepEqual(lines([analyze(outcome("failed", beginning))]).slice(-2), [
     "S2 restarts",
-    "Fault The run ends here.",
+    "Fails The run ends here.",
   ]);
 });
 
@@ -189,4 +189,40 @@ test("a service's fault has its own row, even if it precedes the servers' first 
     "Evidence C0 calls get x",
     "Evidence C0 gets aa from get x",
   ]);
+});
+
+test("the headline of a crash has Go's whole message", () => {
+  const at = "at raft.(*Raft).ticker (raft.go:7)",
+    detail = "At raft.(*Raft).ticker (raft.go:7).";
+  const verdictOf = (line: string) => failureVerdict({ line } as Outcome);
+  assert.deepEqual(verdictOf(`server 2: fatal error: sync: unlock of unlocked mutex, ${at} (test First2A, seed 3)`), [
+    "S2 unlocked a mutex that was not locked.",
+    `Go reports “sync: unlock of unlocked mutex”, ${at}.`,
+  ]);
+  assert.deepEqual(verdictOf(`server 0 panicked in Make: runtime error: invalid memory address, ${at}`), [
+    "S0 panicked in Make: invalid memory address.",
+    detail,
+  ]);
+  assert.deepEqual(verdictOf(`server 1: panic: sync: negative WaitGroup counter, ${at} (test First2A, seed 3)`), [
+    "S1 panicked: sync: negative WaitGroup counter.",
+    detail,
+  ]);
+});
+
+test("only a step that the evidence singles out is the fault", () => {
+  const ran = (at: number, remark: number) => ({ at, kind: "ran", server: 0, step: at, site: 0, remarks: [remark] });
+  const code = { file: "raft.go", line: 1, func: "ticker" },
+    chain = [10, 20].map((at) => ({ at, server: "S0", text: "ran", code, line: at }));
+  const tagsOf = (start: object) => {
+    const story = {
+      servers: [{ name: "S0" }, { name: "S1" }],
+      end: 30,
+      events: [ran(10, 0), ran(20, 1)],
+      recording: { chain, sites: [code], ...start },
+    };
+    const { tags } = analyze({ verdict: "failed", story } as unknown as Outcome);
+    return [...tags].map(([{ at }, { text }]) => `${at} ${text}`);
+  };
+  assert.deepEqual(tagsOf({ code, start: 10 }), ["10 Fault", "20 Evidence"]);
+  assert.deepEqual(tagsOf({}), ["10 Watched", "20 Watched"]);
 });

@@ -64,15 +64,18 @@ export function chainPane(model: Model): HTMLElement {
     const here = chain.filter((remark) => remark.code?.file === code?.file && remark.code?.line === code?.line);
     const first = here.find(({ line }) => line === start) ?? here[0] ?? (code && { text: "", code, line: start });
     const more = [...chain, ...(waiters ?? []), ...(locks ?? [])].filter((remark) => remark !== first).length;
+    const isOnlyWatched = !drawn?.code && chain.length > 0,
+      title = isOnlyWatched ? "Places that the lab watched" : "What led to the failure";
     const all = h(
       "details",
-      { open: !drawn?.code && chain.length > 0 }, // the lines behind a reply have no line to start at
+      { open: isOnlyWatched },
       h("summary", {}, count(more, first ? "more line" : "line")),
-      ...list(waiters ? "Who holds the lock" : "What led to the failure", chain),
+      ...list(waiters ? "Who holds the lock" : title, chain),
       ...list("Who waits", waiters),
       ...list(waiters ? "Other locks" : "Locks", locks),
     );
-    element.replaceChildren(first ? sentence(first, "Start here: ") : "", more > 0 ? all : "");
+    const noStart = isOnlyWatched ? h("p", {}, "Nothing singles out one of these lines, so all may be correct.") : "";
+    element.replaceChildren(first ? sentence(first, "Start here: ") : noStart, more > 0 ? all : "");
   });
   return element;
 }

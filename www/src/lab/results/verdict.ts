@@ -49,12 +49,19 @@ export function passVerdict(test: TestRuns, outcome: Outcome): Verdict {
 
 /** Returns the failure's own message, which is shown above anything that the lab's checks add. */
 export function failureVerdict({ line }: Outcome): Verdict {
-  const crash = /^(?:the program ended: )?(.+?): panic: (?:runtime error: )?(.*), (at .*?)(?: \(test .*\))?$/.exec(
-    line,
-  );
-  if (crash) return [sentences(`${crash[1]} panicked: ${crash[2]}`), sentences(crash[3]!)];
-  return splitSentence(line);
+  const { who, where = "", what, at } = crash.exec(line)?.groups ?? {};
+  if (!who || !what || !at) return splitSentence(line);
+  // Go's own message has colons, so it is never split.
+  if (/^sync: r?unlock of unlocked/i.test(what))
+    return [sentences(`${who} unlocked a mutex that was not locked`), `Go reports “${what}”, ${at}.`];
+  return [`${splitSentence(who)[0].slice(0, -1)} panicked${where}: ${what}.`, `${capitalize(at)}.`];
 }
+
+/** Matches the message of a panic or of a fatal error of Go's runtime. */
+const crash = new RegExp(
+  String.raw`^(?:the program ended: )?(?<who>[^:]+?)(?:: panic|: fatal error| panicked(?<where> in [^:]+)): ` +
+    String.raw`(?:runtime error: )?(?<what>.*), (?<at>at .*?)(?: \(test .*\))?$`,
+);
 
 /** A line below the failure's message. */
 export interface Result {
