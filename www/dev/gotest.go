@@ -31,7 +31,8 @@ type testRun struct {
 
 	passed, skipped int
 	failed          []string
-	seconds         map[string]float64 // how long each test took
+	reasons         map[string][]string // by failed test: see reasonsIn
+	seconds         map[string]float64  // how long each test took
 }
 
 // gateSeed is the seed of every tier except the nightly one, unless SEED is set.
@@ -66,6 +67,9 @@ func tierTarget(name string, tests func(*testRun) error) func(*shell) error {
 		r.saySlowest()
 		for _, what := range r.failed {
 			sh.say("failed: %s", what)
+			for _, reason := range r.reasons[what] {
+				sh.say("failed: \t%s", reason)
+			}
 			if command := r.repeat(what); name == "nightly" && command != "" {
 				sh.say("\t%s", command)
 			}
@@ -230,6 +234,10 @@ func (r *testRun) testEnded(action, name string, seconds float64, output []strin
 	switch {
 	case action == "fail":
 		r.failed = append(r.failed, name)
+		if r.reasons == nil {
+			r.reasons = map[string][]string{}
+		}
+		r.reasons[name] = reasonsIn(text)
 		fmt.Fprint(r.out, text)
 	case action == "pass":
 		r.passed++
@@ -242,4 +250,17 @@ func (r *testRun) testEnded(action, name string, seconds float64, output []strin
 			r.say("skip\t%s\t%s", name, strings.TrimSpace(output[n-2]))
 		}
 	}
+}
+
+// testMessage matches the first line of what a test has logged or reported.
+var testMessage = regexp.MustCompile(`(?m)^ +(\w+\.go:\d+: .{0,300})`)
+
+// reasonsIn returns the first lines of a failed test's last messages. The summary repeats them, because the output of a
+// whole run is too long to be kept everywhere.
+func reasonsIn(output string) (reasons []string) {
+	const most = 8
+	for _, match := range testMessage.FindAllStringSubmatch(output, -1) {
+		reasons = append(reasons, match[1])
+	}
+	return reasons[max(0, len(reasons)-most):]
 }

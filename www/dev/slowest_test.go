@@ -29,3 +29,10 @@ func TestSummaryListsTheTenSlowestTests(t *testing.T) {
 		t.Error(text)
 	}
 }
+
+func TestSummaryRepeatsWhyATestHasFailed(t *testing.T) {
+	const output = "--- FAIL: TestX (1s)\n    x_test.go:7: got 1, want 2\n        more\n    y.go:9: no leader\n"
+	if got := reasonsIn(output); len(got) != 2 || got[0] != "x_test.go:7: got 1, want 2" || got[1] != "y.go:9: no leader" {
+		t.Errorf("%q", got)
+	}
+}
