@@ -26,7 +26,7 @@ func TestBrowserAndServerKilled(t *testing.T) {
 	r.put(first, "alone", "yes")
 	r.waitAcked(first)
 	first.front()
-	first.find(notice).wantText("nothing is lost")
+	first.find(notice).wantText("Welcome back")
 	first.find("tabraft-ring").wantText("in this tab")
 	first.find(notice).button("New room").click()
 	first.find(notice).button("Back to room").click()

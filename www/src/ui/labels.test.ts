@@ -274,18 +274,17 @@ test("a returning user is told that the servers are their own", () => {
   const now = new Date(2026, 11, 20, 9),
     lastOpened = new Date(2026, 11, 19, 17, 32).getTime();
   const back = state({ lastOpened, members: [{ ...lynx, host: "b2" }, otter, { ...heron, host: "b2" }] });
-  assert.equal(
-    welcomeBackText(back, now),
-    "Welcome back, nothing is lost: these 3 servers are yours, last opened on December 19.",
-  );
+  assert.equal(welcomeBackText(back, now), "Welcome back: these 3 servers are yours, last opened on December 19.");
   assert.equal(
     welcomeBackText({ ...back, members: [otter] }, new Date(2026, 11, 19, 18)),
-    "Welcome back, nothing is lost: this server is yours, last opened at 5:32 PM.",
+    "Welcome back: this server is yours, last opened at 5:32 PM.",
   );
   assert.equal(
     welcomeBackText({ ...back, members: [{ ...lynx, reachable: false }, ...back.members.slice(1)] }, now),
-    "Welcome back, nothing is lost: this tab runs 2 of the 3 servers, last opened on December 19.",
+    "Welcome back: this tab runs 2 of the 3 servers, last opened on December 19.",
   );
+  const isStarting = { ...back, members: [{ ...lynx, ageMs: null }, ...back.members.slice(1)] };
+  assert.match(welcomeBackText(isStarting, now), /runs 2 of the 3/, "an empty text would end the greeting for good");
   const teaching = { ...back.teaching, groups: [["c3"], ["b2", "a1"]] };
   assert.equal(welcomeBackText({ ...back, teaching }, now), "", "a server that is cut off would not be counted");
   assert.equal(welcomeBackText({ ...back, lastOpened: 0 }, now), "", "a new server");

@@ -382,7 +382,8 @@ export function replicationText(state: State): string {
 
 /** Greets a returning user whose tabs had all been closed. Returns "" in all other cases. */
 export function welcomeBackText(state: State, now: Date): string {
-  const there = state.members.filter((member) => member.reachable);
+  // Until a server's first report, it is not known in which tab that server runs.
+  const there = state.members.filter((member) => member.reachable && member.ageMs !== null);
   const here = there.filter((member) => member.self || hostText(member, state) === "in this tab");
   const isPartitioned = state.teaching.groups.length > 0;
   if (state.lastOpened === 0 || here.length < there.length || isPartitioned) return "";
@@ -393,7 +394,7 @@ export function welcomeBackText(state: State, now: Date): string {
       : `on ${last.toLocaleDateString("en", { day: "numeric", month: "long" })}`;
   const all = state.members.length;
   if (here.length < all)
-    return `Welcome back, nothing is lost: this tab runs ${here.length} of the ${all} servers, last opened ${when}.`;
+    return `Welcome back: this tab runs ${here.length} of the ${all} servers, last opened ${when}.`;
   const servers = all === 1 ? "this server is" : `these ${all} servers are`;
-  return `Welcome back, nothing is lost: ${servers} yours, last opened ${when}.`;
+  return `Welcome back: ${servers} yours, last opened ${when}.`;
 }
