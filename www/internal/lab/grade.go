@@ -196,7 +196,7 @@ func (f *gradeFlags) writeExams(ctx context.Context, submissions []*grade.Submis
 	fmt.Fprintf(stdout, "Wrote %s with %s and an answer key. Open it in a browser and print it.\n",
 		filepath.Join(o.Folder, grade.ExamFile), countWithNoun(len(sheets), "exam"))
 	if renamed != "" {
-		fmt.Fprintf(stdout, "Some sheets have changed. If you have printed the earlier ones, their answers are in %s.\n",
+		fmt.Fprintf(stdout, "Some sheets have changed or are gone. If you have printed them, their answers are in %s.\n",
 			renamed)
 	}
 	if len(onTextbook) > 0 {

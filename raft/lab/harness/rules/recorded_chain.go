@@ -191,7 +191,9 @@ func usesOnlyParameters(s *record.Site) bool {
 	isParameter := func(o *record.Operand) bool {
 		return s.Function[0].Has(func(parameter *record.Operand) bool { return parameter.Text == o.Text })
 	}
-	isMax := func(o *record.Operand) bool { return o != nil && o.Kind == record.Call && o.Name == "max" }
+	isMax := func(o *record.Operand) bool {
+		return o != nil && o.Kind == record.Call && o.Name == "max" && slices.ContainsFunc(o.Children, isParameter)
+	}
 	isOldValue := func(o *record.Operand) bool {
 		return isMax(o.Parent) && s.Has(func(w *record.Operand) bool { return w.IsWrite() && w.Text == o.Text })
 	}

@@ -83,6 +83,7 @@ func notElected(q *chainBuilder) {
 	ran = slices.DeleteFunc(ran, func(e *record.Execution) bool {
 		return e.Seq <= q.event.mark.Seq || e.IsDecision() && skippedBy(e.Decision(), elections) != nil
 	})
+	q.addCountFromZero(blocker(q.ranFor(q.event), leads))
 	if !q.addBlocker(q.ranFor(q.event), leads) && !q.addBlocker(ran, leads) {
 		q.whyUnchanged(q.officeVar(), q.event)
 		// The check for a higher term also skips a write of that variable, but only to become a follower.
@@ -166,7 +167,7 @@ func timedOut(election *event) query {
 		ran := q.ranFor(q.event)
 		if lastOf(ran, q.resetsTimer) == nil {
 			q.addBlocker(ran, q.resetsTimer)
-			q.addEnd(q.event.mark.Step, "")
+			q.addHandler(ran, "without resetting the election timer")
 		}
 		first, sinceRequest := len(q.chain), election.at-q.event.at
 		q.event = election
@@ -198,6 +199,14 @@ func isBeforeTimeout(r Remark, sinceReset time.Duration) bool {
 		}
 	}
 	return !now.IsZero() && slices.ContainsFunc(times, now.Before)
+}
+
+// addHandler adds the head of the function that has handled the event's request, for a statement that it lacks.
+func (q *chainBuilder) addHandler(ran []*record.Execution, how string) {
+	if len(ran) > 0 {
+		r := q.add(ran[0].Line, fmt.Sprintf("handled %v from S%d %s", q.event.args.kind, q.event.peer, how))
+		r.Code, r.isPlace = codeAt(&ran[0].Function[0]), true
+	}
 }
 
 // resetsTimer selects the writes of the election timer. A Raft without such a variable uses a time.Timer or a channel.

@@ -26,21 +26,20 @@ func (q *chainBuilder) whyElected(state, term *record.Write) {
 		q.addWrite(state)
 	}
 	// If the count was a majority, its condition was right, and an earlier line has counted too much.
-	if count := q.countBehind(state); count != nil && q.isMajority(count.Data.(int)) {
+	if count := q.countIn(state.Execution().Guard()); count != nil && q.isMajority(count.Data.(int)) {
 		q.addNearby(ask)
 	} else {
 		ask(q)
 	}
 }
 
-// countBehind returns the count of votes in the condition that allowed a write, or nil. It is a number that was last
-// changed by an increment.
-func (q *chainBuilder) countBehind(state *record.Write) *record.Value {
-	guard := state.Execution().Guard()
-	if guard == nil {
+// countIn returns the count of votes in a condition, which may be nil. It is a number that was last changed by an
+// increment. The result is nil if there is none.
+func (q *chainBuilder) countIn(condition *record.Execution) *record.Value {
+	if condition == nil {
 		return nil
 	}
-	for _, v := range flowInto(guard.Result(0)) {
+	for _, v := range flowInto(condition.Result(0)) {
 		_, isNumber := v.Data.(int)
 		hasOtherRole := v.Variable != nil && slices.Contains(q.roles[:], v.Variable.Name)
 		if source := v.Source().Value(); isNumber && !hasOtherRole && source != nil && source.Kind == record.Update {
@@ -53,7 +52,7 @@ func (q *chainBuilder) countBehind(state *record.Write) *record.Value {
 // addOldCount adds the start of an election, if the count that won it is a variable which began above one vote. It
 // reports whether that is so.
 func (q *chainBuilder) addOldCount(state, term *record.Write) bool {
-	count := q.countBehind(state)
+	count := q.countIn(state.Execution().Guard())
 	if count == nil || count.Variable == nil {
 		return false
 	}
@@ -77,6 +76,28 @@ func (q *chainBuilder) addOldCount(state, term *record.Write) bool {
 	q.addGuard(state.Execution())
 	q.addWrite(state)
 	return true
+}
+
+// addCountFromZero adds the line that set a count of votes to 0, if a condition, which may be nil, has found that count
+// one vote short of a majority.
+func (q *chainBuilder) addCountFromZero(condition *record.Execution) {
+	count, start := q.countIn(condition), q.stepOfCall(q.event, sent)
+	if count == nil || start == nil || q.isMajority(count.Data.(int)) || !q.isMajority(count.Data.(int)+1) {
+		return
+	}
+	halves := func(v *record.Value) bool { return v.Kind == "/" || v.Kind == "*" }
+	if !slices.ContainsFunc(flowInto(condition.Result(0)), halves) { // it may count the replies, and wait for all
+		return
+	}
+	for _, e := range slices.Backward(q.ranBetween(start.at-handOver, q.event.at)) {
+		i := slices.IndexFunc(e.Values(), func(v *record.Value) bool { return v.Kind == record.Set && v.Name == count.Name })
+		if i >= 0 && e.Values()[i].Data == 0 {
+			q.addCause(e.Line, fmt.Sprintf("began `%s` at 0, so that count lacks the candidate's own vote", count.Text))
+		}
+		if i >= 0 {
+			return
+		}
+	}
 }
 
 // addEarlyCount adds the condition that decides about taking office, if it ran only before the event's vote had arrived

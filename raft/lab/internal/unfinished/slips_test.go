@@ -110,6 +110,8 @@ var slips = []slip{
 	{name: "votes-never-reset", changes: replace("votes := 1", "rf.mu.Lock()\nrf.votes++\nrf.mu.Unlock()",
 		"\tvotes++", "rf.votes++", "if votes", "if rf.votes", "dead      int32", "dead int32\nvotes int"),
 		in: in("startElection"), at: "rf.votes++", shows: "votes of earlier terms"},
+	{name: "own-vote-not-counted", changes: replace("votes := 1", "votes := 0"),
+		in: in("startElection"), at: "votes := 0", shows: "lacks the candidate's own vote"},
 
 	// The heartbeats are sent by the skeleton's ticker, which pauses for longer than the paper's election timeout.
 	{name: "heartbeats-too-rare", changes: replace("go rf.heartBeat()", "go rf.sendHeartBeats(term)",
@@ -151,7 +153,8 @@ var slips = []slip{
 		at: `rf.state = "candidate"`, shows: "currentTerm stayed 0"},
 	{name: "no-vote-for-itself", changes: remove("rf.votedFor = rf.me"), in: in("startElection")},
 	{name: "votes-not-counted", changes: remove("votes++"), in: in("startElection")},
-	{name: "timer-not-reset", changes: remove("rf.resetTimer() // after a heartbeat"), in: in("AppendEntries")},
+	{name: "timer-not-reset", changes: remove("rf.resetTimer() // after a heartbeat"),
+		in: in("AppendEntries"), at: "func (rf *Raft) AppendEntries", shows: "without resetting the election timer"},
 	{name: "return-without-unlock", changes: remove("rf.mu.Unlock() // no longer the leader"), in: in("heartBeat")},
 	{name: "log-left-empty", changes: remove("rf.log = append(rf.log, LogEntry{})"), in: in("startElection")},
 

@@ -48,10 +48,14 @@ func mayImport(path string, graded course.Kind) bool {
 // checkReach leaves the grade empty and returns false if one of the files reaches the grader's own code. It adds a note
 // if one imports unsafe. The files are keyed by their paths in the submission.
 //
-// It also reads files that a build constraint excludes, so that it cannot disagree with the compiler about them.
+// Of the files that a build constraint excludes, it skips only those marked "ignore", so that it cannot disagree with the
+// compiler about any other tag.
 func (s *Selection) checkReach(files map[string]string, graded course.Kind) bool {
 	var unsafe []string
 	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if strings.HasPrefix(files[name], "//go:build ignore\n") {
+			continue
+		}
 		// A file with syntax errors is never linked.
 		tree, _ := parser.ParseFile(token.NewFileSet(), "", files[name], parser.ParseComments|parser.SkipObjectResolution)
 		if how := reachOf(tree, graded); how != "" {

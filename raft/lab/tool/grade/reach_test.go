@@ -101,6 +101,7 @@ func TestOrdinaryCodeDoesNotReachTheGrader(t *testing.T) {
 	}
 	// The folder of `lab new` has a copy of the grader's packages, and tests that import them.
 	module := sample.Files{"go.mod": "module myraft\n", "raft_test.go": "package raft\n\n" + forgeries["raw import"]}
+	module["scratch.go"] = "//go:build ignore\n\npackage main\n\n" + forgeries["import"]
 	maps.Copy(module, files(lab.Library(false)).below("tabraft"))
 	if got := selectionOf(t, &Points{}, together(raft.files, module)); got != "graded: .; " {
 		t.Error(got)
