@@ -15,6 +15,8 @@ const (
 	commitByCounting
 	readAtOnce
 	runTwice
+	voteForAnyLog
+	skipCheck
 	bugCount
 )
 
@@ -27,16 +29,22 @@ var bugs = [bugCount]toggle{
 	{"commit-by-counting", "A leader commits every entry that a quorum has, whatever its term"},
 	{"read-at-once", "Reads are answered without checking with a quorum"},
 	{"run-twice", "A retried write takes effect twice"},
+	{"vote-for-any-log", "A server votes for a candidate whose log is behind its own"},
+	{"skip-check", "A follower does not compare the term of the previous entry"},
 }
 
 func (w *World) bug(a args) {
 	i := slices.IndexFunc(bugs[:], func(f toggle) bool { return f.name == a.word(0) })
 	if i < 0 {
-		panic(usagef("there is no bug %q: there are %s, %s, %s and %s", a.word(0), bugs[0].name, bugs[1].name,
-			bugs[2].name, bugs[3].name))
+		var names []string
+		for _, b := range bugs {
+			names = append(names, b.name)
+		}
+		panic(usagef("there is no bug %q: there are %s", a.word(0), enumerate(names)))
 	}
 	w.beginInput(0)
 	w.bugs[i] = !a.has("off")
+	w.hasLostRule = w.hasLostRule || w.bugs[i]
 	w.printf("ok")
 	for _, h := range w.runningHosts(nil) {
 		was := h.seen
@@ -105,16 +113,26 @@ func (w *World) applyCountingBug(m *raft.Message) {
 	}
 }
 
+// asReceived returns a message as a server with the injected bugs reads it: the log position in the message is replaced
+// by one that passes the election restriction, or the consistency check.
+func (w *World) asReceived(h *host, m raft.Message) raft.Message {
+	own := &h.seen.log
+	switch {
+	case w.bugs[voteForAnyLog] && (m.Type == raft.RequestVote || m.Type == raft.RequestPreVote):
+		m.LogIndex, m.LogTerm = own.last(), min(m.Term, own.term(own.last()))
+	case w.bugs[skipCheck] && m.Type == raft.AppendEntries && own.term(m.LogIndex) != 0:
+		m.LogTerm = own.term(m.LogIndex)
+	}
+	return m
+}
+
 // readAtOnce answers a read from the server's applied state, without ReadIndex.
 func (w *World) readAtOnce(h *host, op int) {
 	value, newest := w.valueAt(h.seen.applied), w.valueAt(w.committed())
 	w.printf("%d reads %s", h.id, value)
 	answer := w.mark(`"kind":"note"`)
 	w.note("raft", h, fmt.Sprintf("S%d answers: %s", h.id, value))
-	if op != noOp {
-		w.answer(h, op, value)
-		return
-	}
+	w.answer(h, op, value)
 	if value != newest {
 		w.proof = []eventRef{w.commits[w.committed()-1].eventRef, answer}
 		w.fail(ruleReads, h, "S%d answers %s, but %s was committed before the read began", h.id, value, newest)

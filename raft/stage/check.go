@@ -84,6 +84,12 @@ type serverEvent struct {
 	eventRef
 }
 
+// election is a server's victory in a term, and the last entry of its log at that moment.
+type election struct {
+	serverEvent
+	last entryID
+}
+
 // discard is the first command that a server deleted when it truncated its log.
 type discard struct {
 	server  raft.ID
@@ -92,7 +98,7 @@ type discard struct {
 
 // history records the cluster's past, for checks that span servers and time.
 type history struct {
-	leaders   map[uint64]serverEvent  // by term
+	leaders   map[uint64]election     // by term
 	votes     map[voteKey]serverEvent // the candidate that got a server's vote in a term
 	entries   map[entryID]raft.Entry  // every entry ever in a log
 	prevTerms map[entryID]uint64      // the term of each entry's predecessor
@@ -108,7 +114,7 @@ type history struct {
 }
 
 func newHistory() history {
-	return history{leaders: map[uint64]serverEvent{}, votes: map[voteKey]serverEvent{},
+	return history{leaders: map[uint64]election{}, votes: map[voteKey]serverEvent{},
 		entries:   map[entryID]raft.Entry{},
 		prevTerms: map[entryID]uint64{}, refusals: map[refusal]bool{}, received: map[voteKey]raft.ID{}}
 }
@@ -212,15 +218,36 @@ func (w *World) checkLeader(h *host) {
 		}
 		return
 	}
-	w.leaders[term] = leads
+	log := &h.seen.log
+	w.leaders[term] = election{leads, entryID{log.last(), log.term(log.last())}}
 	for _, f := range w.commits {
-		if f.committedIn < term && f.Index > h.seen.log.base && h.seen.log.term(f.Index) != f.Term {
+		if f.committedIn < term && f.Index > log.base && log.term(f.Index) != f.Term {
 			w.proof = []eventRef{f.eventRef, leads.eventRef}
 			w.fail(ruleComplete, h, "S%d leads in term %d without entry %d of term %d, which was committed in "+
 				"term %d. It will replace it in every log",
 				h.id, term, f.Index, f.Term, f.committedIn)
 		}
 	}
+}
+
+// checkLaterLeaders checks Leader Completeness for an entry that h has just committed. A leader that has not heard of
+// its successors can still commit.
+func (w *World) checkLaterLeaders(h *host, f committedEntry) {
+	for term := w.lastLedTerm(); term > f.committedIn; term-- {
+		if later, hasLeader := w.leaders[term]; hasLeader && !w.precedes(entryID{f.Index, f.Term}, later.last) {
+			w.proof = []eventRef{later.eventRef, f.eventRef}
+			w.fail(ruleComplete, h, "S%d commits entry %d of term %d in term %d, but S%d was elected in term %d "+
+				"without it", h.id, f.Index, f.Term, f.committedIn, later.ID, term)
+		}
+	}
+}
+
+// precedes reports whether an entry is in the log that ends with last.
+func (w *World) precedes(e, last entryID) bool {
+	for last.index > e.index {
+		last = entryID{last.index - 1, w.prevTerms[last]}
+	}
+	return last == e
 }
 
 // checkCommit checks State Machine Safety, and that a committed entry is on the disks of a quorum.
@@ -240,7 +267,8 @@ func (w *World) checkCommit(h *host, was *checkedState) {
 			w.fail(ruleCore, h, "S%d commits entry %d, which no leader did", h.id, i)
 		}
 		w.addCommit(e, h.seen.Term)
-		if i == h.seen.CommitIndex && !(w.onQuorumOfDisks(was.conf.Voters, e) &&
+		w.checkLaterLeaders(h, w.commits[i-1])
+		if i == h.seen.CommitIndex && !w.hasLostRule && !(w.onQuorumOfDisks(was.conf.Voters, e) &&
 			w.onQuorumOfDisks(was.conf.Outgoing, e)) {
 			w.fail(ruleCore, h, "S%d commits entry %d of term %d, which is not on the disks of a quorum of %s",
 				h.id, i, e.Term, &was.conf)
@@ -343,7 +371,7 @@ func (w *World) checkDurable(h *host, m raft.Message) {
 			w.fail(ruleCore, h, "S%d acknowledges entry %d, its disk ends at %d", h.id, m.LogIndex, lastOf(&h.disk))
 		}
 		if l := w.host(m.To); l != nil && l.core != nil && l.seen.Role == raft.Leader && l.seen.Term == m.Term &&
-			m.LogIndex > l.seen.log.base &&
+			m.LogIndex > l.seen.log.base && !w.hasLostRule &&
 			!w.diskHasEntry(&h.disk, *l.seen.log.at(m.LogIndex)) {
 			w.fail(ruleCore, h, "S%d acknowledges entry %d, its disk has another one than the leader", h.id, m.LogIndex)
 		}
@@ -360,7 +388,7 @@ func (w *World) checkVote(h *host, term uint64, candidate raft.ID) {
 	vote := serverEvent{candidate, w.mark(`"type":"RequestVote"`)}
 	before, again := w.votes[key]
 	if again && before.ID != candidate {
-		if !w.hasLostVotes {
+		if !w.hasLostRule {
 			w.fail(ruleElection, h, "S%d votes for S%d and for S%d in term %d", h.id, before.ID, candidate, term)
 		}
 		w.doubleVotes = append(w.doubleVotes, secondVote{key, before, vote})

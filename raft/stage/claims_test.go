@@ -133,7 +133,7 @@ func claimsIn(text string) (matches []matchedClaim) {
 
 func (s *Story) reachesMajority(h *host, voters []raft.ID) bool {
 	reached := s.countHosts(func(other *host) bool {
-		return other.core != nil && slices.Contains(voters, other.id) && !s.cutLinks[link{h.id, other.id}]
+		return other.core != nil && slices.Contains(voters, other.id) && !s.isCut(h.id, other.id)
 	})
 	return len(voters) == 0 || 2*reached > len(voters)
 }

@@ -73,7 +73,7 @@ func (w *World) submit(h *host, what string, op int) {
 func (w *World) refusal(h *host, err error) string {
 	switch {
 	case err != raft.ErrNotLeader:
-		return fmt.Sprintf("S%d refuses: %v", h.id, err)
+		return fmt.Sprintf("S%d refuses: %s", h.id, strings.TrimPrefix(err.Error(), "raft: "))
 	case h.seen.Leader == raft.None:
 		return fmt.Sprintf("S%d refuses: it knows no leader", h.id)
 	}

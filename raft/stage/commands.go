@@ -11,26 +11,11 @@ import (
 
 // commands.go: the commands that create servers, advance time, or give a server an input.
 
-// entryBytes is the size that raft.Config counts for an empty entry.
-const entryBytes = 64
-
 func (w *World) create(a args) {
 	if len(w.hosts) > 0 {
 		panic(usageError("new must be the first command"))
 	}
-	off := func(name string) bool { return a.text(name, "on") == "off" }
-	cfg := raft.Config{
-		ElectionTimeout: duration(a.text("timeout", "0")), HeartbeatInterval: duration(a.text("heartbeat", "0")),
-		DisablePreVote: off("prevote"), DisableCheckQuorum: off("checkquorum"), DisableStickiness: off("stickiness"),
-		MaxAppendBytes: a.number("append") * entryBytes, MaxInflightMessages: a.number("inflight"),
-		MaxSaves:           a.number("saves"),
-		SnapshotChunkBytes: a.number("chunk"), RetainedBytes: a.number("retain") * entryBytes,
-		LeaseReads: a.text("lease", "off") == "on",
-	}
-	if cfg.RetainedBytes == 0 {
-		cfg.RetainedBytes = -1
-	}
-	w.cfg, w.seed = cfg, uint64(a.number("seed"))
+	w.cfg, w.seed = configOf(a), uint64(a.number("seed"))
 	w.travel.Seed(w.seed, 0)
 	w.fixedLatency = a.text("travel", "random") == "fixed"
 	conf := raft.Configuration{Voters: numbers(a.words), Learners: a.list("learners")}
@@ -55,7 +40,13 @@ func (w *World) found(a args) {
 	w.begin(w.addHost(id, raft.Stored{HardState: s.HardState, Entries: s.Entries}))
 }
 
-func (w *World) join(a args) { w.begin(w.addHost(number(a.word(0)), raft.Stored{})) }
+func (w *World) join(a args) {
+	apart := a.list("apart")
+	h := w.addHost(number(a.word(0)), raft.Stored{})
+	w.connectNew(h.id, apart)
+	w.begin(h)
+	w.showAll()
+}
 
 func (w *World) stored(a args) {
 	h := w.running(number(a.word(0)))
@@ -81,7 +72,8 @@ func (w *World) stored(a args) {
 }
 
 // impose changes the configuration without joint consensus, which is unsafe. It appends the new configuration to the
-// first server's log, copies that log to the other listed servers, and restarts them.
+// first server's log, copies that log to the other listed servers, and restarts them. Each keeps its term and its vote,
+// unless it is behind that log.
 func (w *World) impose(a args) {
 	conf := raft.Configuration{Voters: a.list("voters")}
 	disk := w.running(number(a.word(0))).disk
@@ -94,8 +86,10 @@ func (w *World) impose(a args) {
 	for _, id := range numbers(a.words) {
 		h := w.running(id)
 		w.crash(h)
-		h.disk = disk
-		h.disk.HardState.Vote = raft.None
+		h.disk.Snapshot, h.disk.Entries, h.disk.HardState.Commit = nil, disk.Entries, disk.HardState.Commit
+		if own := &h.disk.HardState; own.Term < last.Term {
+			own.Term, own.Vote = last.Term, raft.None
+		}
 		w.begin(h)
 	}
 }
@@ -161,7 +155,7 @@ func (w *World) reconfigure(a args) {
 	w.act(h, func(c *raft.Core) {
 		if _, err := c.Reconfigure(a.list("voters"), a.list("learners")); err != nil {
 			w.printf("%d: %v", h.id, err)
-			w.note("raft", h, err.Error())
+			w.note("raft", h, w.refusal(h, err))
 		}
 	})
 }
@@ -191,7 +185,7 @@ func (w *World) transfer(a args) {
 	w.act(h, func(c *raft.Core) {
 		if err := c.Transfer(h.now, to); err != nil {
 			w.printf("%d: %v", h.id, err)
-			w.note("raft", h, err.Error())
+			w.note("raft", h, w.refusal(h, err))
 		}
 	})
 }

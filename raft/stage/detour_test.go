@@ -336,7 +336,7 @@ func (l *learner) checkCutOffLabels() {
 	}
 	for _, a := range l.story.hosts {
 		for _, b := range l.story.hosts {
-			if isCut := l.story.cutLinks[link{a.id, b.id}]; a != b && isCut != (a.shown.cut || b.shown.cut) {
+			if isCut := l.story.isCut(a.id, b.id); a != b && isCut != (a.shown.cut || b.shown.cut) {
 				l.failf("S%d is cut off: %v, S%d: %v, but their link is cut: %v", a.id, a.shown.cut, b.id, b.shown.cut,
 					isCut)
 			}

@@ -30,8 +30,9 @@
 //	    the time of a message depends on its link only).
 //	found 1
 //	    bootstraps a cluster of one server.
-//	join 4
-//	    a server with an empty disk, to be added to the cluster.
+//	join 4 [apart=(1 2)]
+//	    a server with an empty disk, to be added to the cluster. It does not
+//	    reach the listed servers, nor those that "cut" has cut off.
 //	stored 1 terms=(1 1 4 4) [term=4] [vote=2]
 //	    replaces the log on a server's disk by one whose entries have these
 //	    terms, and restarts the server. The first entry stays.
@@ -94,9 +95,12 @@
 //	                   writes a new list of members into the logs of some servers
 //	                   at once. Joint consensus exists to prevent this
 //	bug NAME [off]     injects a bug: forget-votes, commit-by-counting,
-//	                   read-at-once, run-twice (bugs.go)
+//	                   read-at-once, run-twice, vote-for-any-log, skip-check (bugs.go)
 //	extension NAME [off]
 //	                   switches prevote, checkquorum or stickiness on all servers
+//	configure [OPTION...]
+//	                   replaces the options of "new", except the extensions, and
+//	                   restarts the running servers
 //	status [1 2]
 //	log [1 2]          entries as index/term and content; || ends the committed part
 //

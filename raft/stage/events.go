@@ -2,6 +2,7 @@ package stage
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -135,6 +136,9 @@ func (w *World) showSent(f *flight) {
 		o.number("index", int(f.LogIndex))
 		o.number("indexTerm", int(f.LogTerm))
 	}
+	if f.Type == raft.AppendEntries {
+		o.number("commit", int(f.Commit))
+	}
 	if entries := w.carriedEntries(&f.Message); len(entries) > 0 {
 		terms := make([]string, len(entries))
 		for i := range entries {
@@ -234,7 +238,11 @@ type displayedState struct {
 	timer                 string
 	timeout, timerEnd     time.Duration
 	log                   log
+	progress              [maxServers + 1]progressOf // by id, on a leader
 }
+
+// progressOf is what a leader knows of a follower's log. next is 0 for a server to which it sends nothing.
+type progressOf struct{ next, match uint64 }
 
 func (w *World) showAll() {
 	for _, h := range w.hosts {
@@ -278,6 +286,9 @@ func (w *World) show(h *host) {
 	if was.applied != is.applied {
 		o.number("lastApplied", int(is.applied))
 	}
+	if was.progress != is.progress {
+		o.raw("progress", w.progressJSON(&is))
+	}
 	if was.first != is.first {
 		o.number("firstIndex", int(is.first))
 		if last := is.first - 1; last > 0 && last <= w.committed() {
@@ -302,6 +313,7 @@ func (w *World) show(h *host) {
 func (w *World) displayState(h *host) displayedState {
 	is := h.shown
 	is.up, is.cut = h.core != nil, w.isCutOff(h)
+	clear(is.progress[:])
 	if !is.up {
 		is.timer, is.timerEnd = "", 0
 		return is
@@ -309,11 +321,19 @@ func (w *World) displayState(h *host) displayedState {
 	s := h.core.Status()
 	is.role, is.term, is.vote, is.leader, is.votes = s.Role.String(), s.Term, s.Vote, s.Leader, 0
 	if s.Role == raft.Follower && !s.Configuration.IsVoter(h.id) {
-		is.role = "learner"
+		is.role = "nonmember"
+		if slices.Contains(s.Configuration.Learners, h.id) {
+			is.role = "learner"
+		}
 	}
 	for id, granted := range s.Votes {
 		if granted {
 			is.votes |= 1 << id
+		}
+	}
+	for _, p := range s.Progress {
+		if p.ID != h.id && p.ID <= maxServers {
+			is.progress[p.ID] = progressOf{p.Next, p.Match}
 		}
 	}
 	if s.Role == raft.Candidate {
@@ -335,7 +355,7 @@ func (w *World) displayState(h *host) displayedState {
 }
 
 func (is *displayedState) timerText() string {
-	if is.timer == "" || is.role == "learner" {
+	if is.timer == "" || is.role == "learner" || is.role == "nonmember" {
 		return "null"
 	}
 	o := object{'{'}
@@ -343,6 +363,20 @@ func (is *displayedState) timerText() string {
 	o.time("from", is.timerEnd-is.timeout)
 	o.time("to", is.timerEnd)
 	return o.end()
+}
+
+func (w *World) progressJSON(is *displayedState) string {
+	var followers []string
+	for i, h := range w.hosts {
+		if p := is.progress[h.id]; p.next > 0 {
+			o := object{'{'}
+			o.number("server", i)
+			o.number("nextIndex", int(p.next))
+			o.number("matchIndex", int(p.match))
+			followers = append(followers, o.end())
+		}
+	}
+	return list(followers)
 }
 
 func (w *World) serverSetJSON(servers uint16) string {

@@ -17,8 +17,6 @@ type host struct {
 	seed uint64
 	core *raft.Core // nil while crashed
 	now  time.Duration
-	// isolated is set while the command "cut" has cut off this server from all others.
-	isolated bool
 
 	disk       raft.Stored
 	manual     bool         // saves wait for the command "save"
@@ -100,7 +98,7 @@ func bootstrapDisk(c raft.Configuration) raft.Stored {
 func (w *World) start(h *host) {
 	st := raft.Stored{HardState: h.disk.HardState, Snapshot: h.disk.Snapshot, Entries: slices.Clone(h.disk.Entries)}
 	if w.bugs[forgetVotes] {
-		st.HardState.Vote, w.hasLostVotes = raft.None, true
+		st.HardState.Vote = raft.None
 	}
 	h.seed += 1000
 	h.cfg.Rand = rand.New(rand.NewPCG(h.seed, h.seed))

@@ -50,6 +50,8 @@ func (w *World) label(a args) (what string, server raft.ID) {
 		return "snapshot requested", raft.None
 	case "impose":
 		return "members changed at once", raft.None
+	case "configure":
+		return "settings changed", raft.None
 	case "partition":
 		return "network partitioned", raft.None
 	case "read":

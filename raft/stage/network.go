@@ -2,12 +2,11 @@ package stage
 
 import (
 	"slices"
-	"strings"
 
 	"tabraft/raft"
 )
 
-// network.go: the commands for messages in flight and for the links between servers.
+// network.go: the commands for messages in flight.
 
 // selectMessages returns the messages in flight that have the given numbers and match the command's filters.
 func (w *World) selectMessages(a args) []flight {
@@ -70,7 +69,7 @@ func (w *World) delay(a args) {
 // arrive delivers a message, if the receiver is up and can be reached.
 func (w *World) arrive(f *flight) {
 	h := w.host(f.To)
-	if h == nil || h.core == nil || w.cutLinks[link{f.From, f.To}] {
+	if h == nil || h.core == nil || w.isCut(f.From, f.To) {
 		if !w.quiet {
 			w.printf("lost: %s", messageText(&f.Message))
 		}
@@ -90,7 +89,7 @@ func (w *World) arrive(f *flight) {
 		w.received[voteKey{f.From, f.Term}] = f.To
 	}
 	w.act(h, func(c *raft.Core) {
-		if err := c.Step(h.now, f.Message); err != nil {
+		if err := c.Step(h.now, w.asReceived(h, f.Message)); err != nil {
 			w.printf("  %v", err)
 		}
 	})
@@ -142,86 +141,6 @@ func (w *World) deliverAll() {
 		}
 	}
 	panic(usageError("the cluster does not settle"))
-}
-
-// setCut cuts or restores both directions of the link between two servers.
-func (w *World) setCut(a, b raft.ID, apart bool) {
-	if a == b {
-		return
-	}
-	for _, l := range [2]link{{a, b}, {b, a}} {
-		if apart {
-			w.cutLinks[l] = true
-		} else {
-			delete(w.cutLinks, l)
-		}
-	}
-}
-
-func (w *World) partition(a args) {
-	group := map[raft.ID]int{}
-	for i, words := range a.words {
-		for _, id := range numbers(strings.Split(words, ",")) {
-			group[id] = i
-		}
-	}
-	w.beginInput(0)
-	for _, x := range w.hosts {
-		x.isolated = false
-		for _, y := range w.hosts {
-			w.setCut(x.id, y.id, group[x.id] != group[y.id])
-		}
-	}
-	w.showAll()
-	w.printf("ok")
-}
-
-func (w *World) cut(a args) {
-	a.word(0)
-	w.changeLinks(a.words, true)
-}
-
-func (w *World) heal(a args) {
-	if len(a.words) > 0 {
-		w.changeLinks(a.words, false)
-		return
-	}
-	w.partition(a) // without groups, all servers are in the same one
-}
-
-// changeLinks cuts or restores the links that the words name: 3 means all links of server 3, and 1-4 means one link.
-func (w *World) changeLinks(words []string, apart bool) {
-	w.beginInput(0)
-	for _, word := range words {
-		if a, b, isLink := strings.Cut(word, "-"); isLink {
-			w.setCut(number(a), number(b), apart)
-			if !apart {
-				w.setIsolated(number(a), false)
-				w.setIsolated(number(b), false)
-			}
-			continue
-		}
-		w.setIsolated(number(word), apart)
-		for _, other := range w.hosts {
-			// A server that is reconnected still does not reach those that remain cut off.
-			w.setCut(number(word), other.id, apart || other.isolated)
-		}
-	}
-	w.showAll()
-	w.printf("ok")
-}
-
-func (w *World) setIsolated(id raft.ID, isolated bool) {
-	if h := w.host(id); h != nil {
-		h.isolated = isolated
-	}
-}
-
-// isCutOff reports whether a server is isolated, or on a side of a partition that has no majority. Isolated
-// servers count for neither side, because the picture shows them as the cause of their cut links.
-func (w *World) isCutOff(h *host) bool {
-	apart := w.countHosts(func(other *host) bool { return !other.isolated && w.cutLinks[link{h.id, other.id}] })
-	return h.isolated || 2*apart >= w.countHosts(func(other *host) bool { return !other.isolated })
 }
 
 func (w *World) network(args) {

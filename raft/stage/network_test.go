@@ -22,7 +22,7 @@ func TestCutOffServersReachNobody(t *testing.T) {
 		}
 		for _, a := range s.hosts {
 			for _, b := range s.hosts {
-				if isCut := s.cutLinks[link{a.id, b.id}]; a != b && isCut != (a.shown.cut || b.shown.cut) {
+				if isCut := s.isCut(a.id, b.id); a != b && isCut != (a.shown.cut || b.shown.cut) {
 					t.Errorf("after %s, the link from S%d to S%d is cut: %v", commands, a.id, b.id, isCut)
 				}
 			}

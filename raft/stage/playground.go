@@ -12,19 +12,37 @@ import (
 
 // playground.go: a scenario without goals, in which the page offers every move of the lessons.
 
-// playgroundStart begins with Raft as in the paper, without extensions. A message carries one entry, so that
-// replication can be stopped halfway, as Figure 8 requires.
-const playgroundStart = `new %s timeout=300ms heartbeat=100ms append=1 prevote=off checkquorum=off stickiness=off
-tick 1
-play 80ms`
+const (
+	// With playgroundSettings a message carries one entry, so that replication can be stopped halfway, as Figure 8
+	// requires.
+	playgroundSettings = "timeout=300ms heartbeat=100ms append=1"
+	// playgroundStart begins with Raft as in the paper, without extensions.
+	playgroundStart = "new %s " + playgroundSettings + " prevote=off checkquorum=off stickiness=off\ntick 1\nplay 80ms"
+	resetSettings   = "configure " + playgroundSettings
+)
 
-// BeginPlayground opens the playground with 3, 5 or 7 servers.
+// BeginPlayground opens the playground with 3, 5 or 7 servers. A run that is open in it is kept as a branch.
 func (s *Story) BeginPlayground(servers int) error {
 	if servers != 3 && servers != 5 && servers != 7 {
 		return usagef("The playground starts with 3, 5 or 7 servers, and not with %d.", servers)
 	}
+	var kept []branch
+	if a := &s.attempt; a.isPlayground {
+		if !slices.Equal(actionsIn(s.lines), actionsIn(a.setup)) {
+			s.saveBranch(a.begin)
+		}
+		kept = s.branches
+	}
 	ids := []raft.ID{1, 2, 3, 4, 5, 6, 7}[:servers]
-	return s.setUp(fmt.Sprintf(playgroundStart, joinIDs(ids, " ")), attempt{isPlayground: true})
+	err := s.setUp(fmt.Sprintf(playgroundStart, joinIDs(ids, " ")), attempt{isPlayground: true})
+	s.branches = kept
+	return err
+}
+
+// continuesOther reports whether the playground has a history that does not begin with its start commands, such as a
+// lesson's.
+func (s *Story) continuesOther() bool {
+	return s.attempt.isPlayground && (len(s.lines) == 0 || s.lines[0] != s.attempt.setup[0])
 }
 
 // playgroundJSON describes the playground's switches and moves, as Playground in www/src/simulator/view.ts.
@@ -40,10 +58,18 @@ func (w *World) playgroundJSON() string {
 	for _, menu := range w.serverMoves() {
 		menus = append(menus, actionList(menu))
 	}
+	var sides []string
+	for _, h := range w.hosts {
+		first := slices.IndexFunc(w.hosts, func(other *host) bool { return !w.isCut(h.id, other.id) })
+		sides = append(sides, strconv.Itoa(first))
+	}
 	o, on := object{'{'}, extensionsIn(&w.cfg)
 	o.raw("extensions", switchList(extensions[:], on[:]))
 	o.raw("serverMoves", list(menus))
 	o.raw("clusterMoves", actionList(w.clusterMoves()))
+	o.raw("sides", list(sides))
+	o.text("inherited", enumerate(w.inheritedSettings()))
+	o.text("reset", resetSettings)
 	return o.end()
 }
 
@@ -113,17 +139,17 @@ func (w *World) partitionMoves(h *host) []action {
 // reconnectMoves moves a server to the largest other side of a partition. The page's own "Reconnect" would connect it to
 // all sides at once. If each server that is cut off is alone, that makes no difference.
 func (w *World) reconnectMoves(h *host) []action {
-	if w.countHosts(func(other *host) bool { return w.isCutOff(other) && !other.isolated }) == 0 {
+	if w.countHosts(func(other *host) bool { return w.isCutOff(other) && !w.isUnplugged(other) }) == 0 {
 		return nil
 	}
 	var sides [][]raft.ID
 	largest := -1
 	for _, first := range w.hosts {
-		side := w.ids(func(other *host) bool { return other != h && !w.cutLinks[link{first.id, other.id}] })
+		side := w.ids(func(other *host) bool { return other != h && !w.isCut(first.id, other.id) })
 		if first == h || side[0] != first.id {
 			continue
 		}
-		if w.cutLinks[link{h.id, first.id}] && (largest < 0 || len(side) > len(sides[largest])) {
+		if w.isCut(h.id, first.id) && (largest < 0 || len(side) > len(sides[largest])) {
 			largest = len(sides)
 		}
 		sides = append(sides, side)
@@ -162,6 +188,9 @@ func (w *World) clusterMoves() []action {
 	add, restart, heal := action{label: "New server"}, action{label: "Restart all"}, action{label: "Reconnect all"}
 	if len(w.hosts) < maxServers {
 		add.commands = fmt.Sprintf("join %d", len(w.hosts)+1)
+		if cutOff := w.ids(w.isCutOff); len(cutOff) > 0 {
+			add.commands += fmt.Sprintf(" apart=(%s)", joinIDs(cutOff, " "))
+		}
 	}
 	if len(w.runningHosts(nil)) < len(w.hosts) {
 		restart.commands = "restart"
@@ -173,19 +202,33 @@ func (w *World) clusterMoves() []action {
 }
 
 // imposeCommand makes all servers voters without joint consensus, and tells only those that are present. It returns ""
-// if that would add no voter, or if the most up-to-date of their logs cannot be copied.
+// if that would add no voter, or would change more than who votes.
 func (w *World) imposeCommand() string {
 	present := slices.DeleteFunc(slices.Clone(w.hosts), func(h *host) bool { return !w.isPresent(h) })
 	if len(present) == 0 {
 		return ""
 	}
 	source := slices.MaxFunc(present, func(a, b *host) int { return compareLogs(&a.seen.log, &b.seen.log) })
-	if source.disk.Snapshot != nil || len(source.disk.Entries) == 0 || len(source.seen.conf.Voters) == len(w.hosts) {
+	wouldChangeLog := func(h *host) bool {
+		return h.disk.Snapshot != nil || h.seen.log.last() > 0 && compareLogs(&h.seen.log, &source.seen.log) != 0
+	}
+	if len(source.seen.conf.Voters) == len(w.hosts) || slices.ContainsFunc(present, wouldChangeLog) ||
+		!w.canExtend(&source.seen.log) {
 		return ""
 	}
 	others := w.ids(func(h *host) bool { return h != source && w.isPresent(h) })
 	all := w.ids(func(*host) bool { return true })
 	return fmt.Sprintf("impose %s voters=(%s)", joinIDs(append([]raft.ID{source.id}, others...), " "), joinIDs(all, " "))
+}
+
+// canExtend reports whether "impose" can append an entry of a log's last term without violating Log Matching. That
+// term's leader must not have written at that index, and must not be able to do so later.
+func (w *World) canExtend(l *log) bool {
+	term := l.term(l.last())
+	_, isTaken := w.entries[entryID{l.last() + 1, term}]
+	return l.last() > 0 && !isTaken && !slices.ContainsFunc(w.hosts, func(h *host) bool {
+		return h.leads() && h.seen.Term == term && !w.isPresent(h)
+	})
 }
 
 // ids returns the ids of the servers that match.

@@ -1,6 +1,7 @@
 package stage
 
 import (
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
 
@@ -116,10 +118,10 @@ func TestPlaygroundShowsWhyEachOtherSafeguardIsNeeded(t *testing.T) {
 	l = newPlayer(t, 3)
 	l.choose(0, "New server")
 	l.choose(0, "New server")
-	l.act("cut 1")
-	l.choose(2, "Cut off together with S1")
+	l.act("cut 2")
+	l.choose(3, "Cut off together with S2")
 	l.choose(0, "Add voters at once")
-	l.act("tick 2, tick 3, play 80ms")
+	l.act("tick 1, tick 2, play 80ms")
 	l.wantViolation("Election Safety")
 }
 
@@ -153,7 +155,7 @@ func TestPlaygroundMarksExactlyTheServersThatAreCutOff(t *testing.T) {
 			w := l.story.World
 			for _, a := range w.hosts {
 				for _, b := range w.hosts {
-					if !w.isCutOff(a) && w.cutLinks[link{a.id, b.id}] != w.isCutOff(b) {
+					if !w.isCutOff(a) && w.isCut(a.id, b.id) != w.isCutOff(b) {
 						l.failf("the picture is wrong about the link from S%d to S%d", a.id, b.id)
 					}
 				}
@@ -205,6 +207,10 @@ func TestFreePlay(t *testing.T) {
 func (l *learner) takeOfferedMove(random *rand.Rand, mayBeUnsafe bool) {
 	playground := l.page.Playground
 	moves := slices.DeleteFunc(l.moves(), func(move string) bool {
+		var id int
+		if _, err := fmt.Sscanf(move, "heal %d", &id); err == nil { // the playground's own "Reconnect" replaces it
+			return slices.ContainsFunc(playground.ServerMoves[id-1], func(a pageAction) bool { return a.Label == "Reconnect" })
+		}
 		return strings.HasPrefix(move, "propose") || strings.HasPrefix(move, "read")
 	})
 	switch random.IntN(6) {
@@ -289,6 +295,87 @@ func BenchmarkPlayground(b *testing.B) {
 			began := time.Now()
 			playMinute(s)
 			b.ReportMetric(float64(time.Since(began).Milliseconds()), fmt.Sprintf("ms/minute%02d", minute))
+		}
+	}
+}
+
+// "Add voters at once" is not offered where it would replace a log, or write an entry that a leader may also write.
+func TestAddingVotersAtOnceChangesOnlyWhoVotes(t *testing.T) {
+	for _, commands := range []string{"cut 1", "ask 1 1 x=1", "cut 1, ask 1 1 x=1, crash 1"} {
+		l := newPlayer(t, 3)
+		l.act("join 4, " + commands)
+		if command := l.story.imposeCommand(); command != "" {
+			l.failf("the page offers %q", command)
+		}
+	}
+	l := newPlayer(t, 3)
+	l.act("join 4, tick 2, deliver to=3 type=RequestVote, cut 2")
+	l.choose(0, "Add voters at once")
+	if first, third := l.story.host(1).seen, l.story.host(3).seen; first.Term != 2 || third.Term != 3 || third.Vote != 2 {
+		l.failf("S1 is in term %d, and S3 has voted for S%d in term %d", first.Term, third.Vote, third.Term)
+	}
+}
+
+func TestLessonBlamesTheRemovedRule(t *testing.T) {
+	l := newLearner(t, 9)
+	for !l.page.Done[0] {
+		l.press()
+		l.watch(100 * time.Millisecond)
+	}
+	l.act("bug commit-by-counting")
+	l.follow(100 * time.Millisecond)
+	if broken := l.story.broken; broken != nil && broken.Rule == rules[ruleCore].name {
+		l.failf("%v", broken)
+	}
+}
+
+func TestStartingWithOtherServersKeepsTheRun(t *testing.T) {
+	l := newPlayer(t, 3)
+	l.act("crash 3, play 50ms")
+	run := l.story.Text()
+	l.story.Call("playground", 7, "")
+	l.story.Call("playground", 5, "")
+	l.read(l.story.Call("branch", 0, ""))
+	if view := l.story.viewJSON(l.story.at); l.story.Text() != run || !strings.HasPrefix(view, `{"servers":3,`) {
+		t.Errorf("the earlier attempt is\n%s%s", l.story.Text(), view)
+	}
+}
+
+// The playground takes over the state of any moment, accepts its own moves there, and elects a leader once it is reset.
+func TestAnyMomentContinuesInThePlayground(t *testing.T) {
+	tier.Once(t)
+	sources := map[string]*Story{}
+	for _, lesson := range readLessons() {
+		l := newLearner(t, lesson.number)
+		l.press()
+		l.watch(30 * time.Millisecond)
+		sources[lesson.title] = l.story
+	}
+	for _, name := range []string{"figure8", "conflict", "async_saves", "read_lease", "snapshot_chunks", "learner"} {
+		sources[name] = NewStory()
+		must.Succeed(t, sources[name].OpenNamed(name))
+	}
+	for name, source := range sources {
+		for _, at := range []time.Duration{(source.at * 2 / 3).Truncate(tick), source.at} {
+			var until struct{ Out string }
+			must.Succeed(t, json.Unmarshal([]byte(source.Call("until", float64(at)/1e6, "")), &until))
+			l, moment := newPlayer(t, 5), source.earlier(at)
+			l.did, l.removedRule = []string{fmt.Sprint(name, " at ", at)}, true
+			l.read(l.story.Call("open", 0, until.Out))
+			got, _ := l.story.Run("status")
+			if want, _ := moment.Run("status"); got != want || len(l.page.Done) > 0 {
+				l.failf("the playground has\n%s\nwant\n%s", got, want)
+			}
+			if l.story.broken != nil {
+				continue
+			}
+			if len(l.story.inheritedSettings()) == 0 {
+				l.failf("no setting is shown as inherited")
+			}
+			l.act(resetSettings + ", heal, restart, play 3s")
+			if settings := l.story.inheritedSettings(); len(settings) > 0 || l.story.currentLeader() == nil {
+				l.failf("the settings are %q, and the leader is %v", settings, l.story.currentLeader() != nil)
+			}
 		}
 	}
 }

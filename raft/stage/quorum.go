@@ -17,7 +17,7 @@ func (w *World) hasQuorum() bool {
 	return slices.ContainsFunc(w.runningHosts(nil), func(h *host) bool {
 		return len(h.seen.conf.Voters) > 0 && h.seen.conf.HasQuorum(func(id raft.ID) bool {
 			other := w.host(id)
-			return other != nil && other.core != nil && !w.cutLinks[link{h.id, id}]
+			return other != nil && other.core != nil && !w.isCut(h.id, id)
 		})
 	})
 }

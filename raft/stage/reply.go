@@ -9,7 +9,8 @@ import (
 
 // Call executes a request from the page at scenario time ms, in milliseconds, and returns the new events and the view
 // of the last moment as JSON. For the verbs branch, lesson and playground, ms is the branch's index, the lesson's id or
-// the number of servers instead. The verb look changes nothing, and returns only the view of the moment at ms.
+// the number of servers instead. The verbs look and until change nothing. They return only the view of the moment at
+// ms, or the commands up to that moment.
 func (s *Story) Call(verb string, ms float64, text string) string {
 	before, known, at := s.World, len(s.events), time.Duration(ms*1000+0.5)*time.Microsecond
 	var out string
@@ -17,6 +18,8 @@ func (s *Story) Call(verb string, ms float64, text string) string {
 	switch verb {
 	case "look":
 		return `{"view":` + s.viewJSON(at) + "}"
+	case "until":
+		return `{"out":` + string(appendText(nil, s.earlier(at).Text())) + "}"
 	case "play":
 		err = s.playUntilCaption(text)
 	case "run":
@@ -69,7 +72,6 @@ func (s *Story) reply(from int, out string, err error, verb string) string {
 		}
 		o.raw("lessons", texts(titles))
 		o.raw("numbers", list(numbers))
-		o.raw("stories", texts(storyNames()))
 	}
 	return o.end()
 }

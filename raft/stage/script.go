@@ -46,6 +46,7 @@ var commands = map[string]func(*World, args){
 	"transfer": (*World).transfer, "hand-over": (*World).handOver,
 	"impose": (*World).impose, "storage": (*World).storage, "save": (*World).save, "bug": (*World).bug,
 	"status": (*World).status, "log": (*World).printLog, "extension": (*World).extension,
+	"configure": (*World).configure,
 }
 
 // Run runs one command and returns its output. An invalid command returns an error, possibly after doing part of its

@@ -111,7 +111,7 @@ func (s *Story) Do(at time.Duration, text string) (string, error) {
 	switch {
 	case at >= s.at:
 		return s.do(text)
-	case at < s.attempt.begin:
+	case at < s.attempt.begin && !s.continuesOther():
 		return "", errBeforeLesson
 	}
 	whole := *s
@@ -197,13 +197,4 @@ func (s *Story) OpenNamed(name string) error {
 		return usagef("there is no scenario %q", name)
 	}
 	return s.Open(string(text))
-}
-
-// storyNames returns the names of the scenarios in raft/testdata.
-func storyNames() (names []string) {
-	files, _ := testdata.Stories.ReadDir(".") // they are embedded
-	for _, file := range files {
-		names = append(names, strings.TrimSuffix(file.Name(), ".txt"))
-	}
-	return names
 }

@@ -50,7 +50,11 @@ func (s *Story) viewOf(moment *Story) view {
 func (s *Story) viewJSON(at time.Duration) string {
 	moment := s.earlier(at)
 	a, v, o := &moment.attempt, s.viewOf(moment), object{'{'}
-	o.number("servers", max(len(moment.hosts), a.servers))
+	servers := len(moment.hosts)
+	if !s.continuesOther() {
+		servers = max(servers, a.servers)
+	}
+	o.number("servers", servers)
 	o.raw("lights", moment.properties())
 	o.raw("bugs", switchList(bugs[:], moment.bugs[:]))
 	var done []string

@@ -33,7 +33,7 @@ type World struct {
 	hosts        []*host
 	net          []flight // in the order in which they were sent
 	sent         int      // the number of messages sent so far
-	cutLinks     map[link]bool
+	cutLinks     map[link]cut
 	rejections   map[replyKey]rejection
 	bugs         [bugCount]bool
 	cfg          raft.Config
@@ -51,8 +51,10 @@ type World struct {
 	afterInput func(*World) // called after each input
 
 	history
-	doubleVotes  []secondVote
-	hasLostVotes bool // a server has restarted without its vote
+	doubleVotes []secondVote
+	// hasLostRule is set once a rule was removed. The cores' inputs may be false from then on, so some of what a core
+	// promises no longer holds.
+	hasLostRule bool
 	clientHistory
 	script
 	recorder
@@ -66,12 +68,9 @@ type flight struct {
 	sent, due time.Duration // by the scenario's clock
 }
 
-// link is the one-way connection from one server to another.
-type link struct{ from, to raft.ID }
-
 // New returns an empty world.
 func New() *World {
-	return &World{cutLinks: map[link]bool{}, arrivals: map[link]time.Duration{}, travel: rand.NewPCG(0, 0),
+	return &World{cutLinks: map[link]cut{}, arrivals: map[link]time.Duration{}, travel: rand.NewPCG(0, 0),
 		rejections: map[replyKey]rejection{}, history: newHistory(), clientHistory: newClientHistory(),
 		afterInput: func(*World) {}}
 }
@@ -84,13 +83,9 @@ func (w *World) addHost(id raft.ID, disk raft.Stored) *host {
 	if w.host(id) != nil {
 		panic(usagef("server %d already exists", id))
 	}
-	h := &host{id: id, cfg: w.cfg, disk: disk, seed: uint64(id) + w.seed*1_000_000, shown: displayedState{up: true}}
+	h := &host{id: id, cfg: w.cfg, disk: disk, seed: uint64(id) + w.seed*1_000_000,
+		shown: displayedState{up: true, first: 1}}
 	h.cfg.ID = id
-	for _, other := range w.hosts {
-		if other.isolated {
-			w.setCut(id, other.id, true)
-		}
-	}
 	w.hosts = append(w.hosts, h)
 	return h
 }

@@ -92,7 +92,7 @@ func TestLessonDescribesTheMomentShown(t *testing.T) {
 		tb.eval(`stage.open("story=figure8").then(() => stage.step(30)).then(() => stage.run("cut 2"))
 			.then(() => stage.link())`, &link)
 		friend.eval(fmt.Sprintf(`void (location.hash = %q)`, link), nil)
-		friend.find(".which").wantText("figure8")
+		friend.find(".which").wantText("Figure 8")
 		stageHas(t, friend, "the same moment", fmt.Sprintf(`JSON.stringify(s) === %q`, tb.stageState()))
 	})
 }

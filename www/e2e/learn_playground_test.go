@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/chromedp/chromedp/kb"
+
 	"tabraft/raft/testkit/tier"
 )
 
@@ -99,9 +101,48 @@ func TestPlayground(t *testing.T) {
 		friend.find("cluster-ring .server").wantCount(3)
 		friend.find(".playground :checked").wantCount(0)
 	})
-	t.Run("a story opens from the list", func(t *testing.T) {
+	t.Run("Back returns to the run", func(t *testing.T) {
+		friend.chooseFor(3, "Stop")
 		friend.find(".stories summary").click()
-		friend.find(".stories a").having("split_vote").nth(0).click()
-		friend.find(".which").wantText("split_vote")
+		friend.find(".stories a").having("A split vote").click()
+		friend.find(".which").wantText("A split vote")
+		friend.eval(`history.back()`, nil)
+		friend.find(".which").wantText("Playground")
+		stageHas(t, friend, "the stopped server", `s.servers.length === 3 && !s.servers[2].up`)
 	})
+}
+
+// Three clicks lead to the decisive moment of Figure 8, where a lecturer looks into the leader and into a message.
+func TestLectureOnFigure8(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startBrowser(t, browserOptions{}).open(startServer(t).url + "learn/#play")
+	tb.find(".stories summary").click()
+	tb.find(".stories a").having("the decisive moment").click()
+	tb.find(".story").button("Continue in the playground").click()
+	tb.find(".playground").wantText("an election timeout of 0.4 s")
+	stageHas(t, tb, "the entry on a majority", `!stage.playing && s.servers[0].term === 4 &&
+		s.servers.filter(({ log }) => log[1]?.term === 2).length === 3`)
+
+	tb.find("cluster-logs button").nth(0).click()
+	tb.press(kb.Escape)
+	tb.find(".inspectors .state-table").wantText("matchIndex")
+	tb.find(`cluster-logs .cells [data-mark="nextIndex"]`).wantCount(4)
+	tb.chooseFor(1, "Send heartbeats")
+	tb.eval(`document.querySelector("stage-scene").pickMessage()`, nil)
+	tb.press(kb.Escape)
+	tb.find(".inspectors p").wantText("in flight: term=4 prevLogIndex=")
+	tb.eval(`stage.seek(1)`, nil)
+	tb.find(".inspectors p").wantText("not sent yet")
+	tb.find(".inspectors .state-table").wantText("candidate")
+
+	tb.eval(`stage.seek(Infinity), stage.run("drop\ncut 4\npropose 1 a b c d e f g h i j k l m n o p\nplay 50ms")`, nil)
+	tb.find("cluster-ring .partition[d^=M]").wantCount(1)
+	tb.find("cluster-logs").wantText("ends at index 1")
+	tb.eval(`{
+		const slider = document.querySelector("cluster-logs input");
+		slider.value = slider.min;
+		slider.dispatchEvent(new Event("input"));
+	}`, nil)
+	tb.find(`cluster-logs [data-state="behind"]`).wantCount(0)
 }

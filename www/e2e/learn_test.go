@@ -196,7 +196,7 @@ func TestEveryLessonOpensAndPlays(t *testing.T) {
 	var ids []int
 	tb.eval(`stage.speed = 2, stage.numbers`, &ids)
 	waitTrue(t, tb, "the picker to link to each position", spreadTimeout, `stage.numbers.every(
-		(_, i) => document.querySelectorAll(".lessons a")[i].hash === "#" + (i + 1))`)
+		(_, i) => document.querySelectorAll(".lessons a")[i + 1].hash === "#" + (i + 1))`)
 	for i, id := range ids {
 		title := fmt.Sprintf("Lesson %d of", i+1)
 		tb.find(".which").wantText(title)
@@ -209,7 +209,7 @@ func TestEveryLessonOpensAndPlays(t *testing.T) {
 			func() { goTo(fmt.Sprintf("lesson=%d&gap=1", id)) },
 			func() {
 				tb.find(".lessons summary").nth(0).click()
-				tb.find(".lessons a").nth(i).click()
+				tb.find(".lessons a").nth(i + 1).click() // the playground comes first
 			},
 		}
 		goTo("s=")

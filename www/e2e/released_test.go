@@ -142,7 +142,7 @@ func checkReleasedLinks(t *testing.T, r release) {
 		"lab, whole work":        {"tabraft-header", ""},
 		"lab, a test and a seed": {"[data-debug] #test-InitialElection2A h3", "one leader"},
 		"lesson":                 {".which", "Lesson 3"},
-		"story":                  {".which", "figure8"},
+		"story":                  {".which", "Figure 8"},
 		"story of one's own":     {".which", "A scenario"},
 		"puzzle":                 {".panel", "Run 3 of 10"},
 		"room":                   {"tabraft-room", "indigo-robin-33"},

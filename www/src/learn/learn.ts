@@ -8,12 +8,13 @@ import { storeForOffline } from "../ui/offline";
 import { lessonProgress, noted, noteLesson, noteWork, type LessonProgress } from "../ui/progress";
 import { at } from "../ui/site";
 import { applyTheme } from "../ui/theme";
+import { Inspectors } from "./inspectors";
 import { LearnLesson } from "./learn-lesson";
 import { loadAhead } from "./load-ahead";
-import { playgroundPanel } from "./playground";
+import { continueButton, playgroundPanel, storiesMenu } from "./playground";
 import { showStartFailure, startPage, type Page } from "../simulator/page";
 import { share } from "./share";
-import type { Opened, Stage } from "../simulator/stage";
+import type { Opened, Snapshot, Stage } from "../simulator/stage";
 import type { View } from "../simulator/view";
 import { StageRules } from "./stage-rules";
 
@@ -52,6 +53,13 @@ function publishHeight(picture: HTMLElement): void {
   new ResizeObserver(publish).observe(picture);
 }
 
+/** Returns a button that folds a part of the playground away. The style sheet finds the part by the button's class. */
+function foldButton(label: string, title: string): HTMLElement {
+  const toggle = () => set(element, "aria-expanded", String(element.getAttribute("aria-expanded") === "false"));
+  const element = button(label, toggle, { class: `quiet fold-${label.toLowerCase()}`, title, "aria-expanded": "true" });
+  return element;
+}
+
 function runLessons({ stage, player, opened, hash, help }: Page): void {
   const panel = document.querySelector<LearnLesson>("learn-lesson")!;
   let progress = lessonProgress(),
@@ -63,9 +71,11 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
   const sent = location.hash !== "" && location.hash !== hash; // the teacher has sent the class to another lesson
   const links = stage.lessons.map((title, i) => h("a", { href: `#${i + 1}` }, h("span", {}, String(i + 1)), title));
   const playLink = h("a", { href: "#play" }, h("span", { "aria-hidden": "true" }, "+"), "Playground");
-  const stories = popover("Stories", ...stage.stories.map((name) => h("a", { href: `#story=${name}` }, name)));
-  stories.classList.add("stories");
+  const stories = storiesMenu();
   const playground = playgroundPanel(player);
+  const continueInMenu = continueButton(stage);
+  const continueStory = h("section", { class: "story" }, continueButton(stage));
+  document.querySelector("stage-history")!.after(new Inspectors(player).element);
   const segments = links.map(() => h("i"));
   const which = h("span", { class: "which" });
   /** Announces a new lesson or goal. Orca misses the title's focus if the control that had it has been removed. */
@@ -118,7 +128,8 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
       back: () => void player.back(),
     });
     panel.draw(stage.view, stage.playing);
-    if (stage.view.playground) panel.append(playground);
+    if (number === 0) panel.append(stage.view.playground ? playground : continueStory);
+    continueInMenu.hidden = number === 0;
     stories.hidden = number > 0;
     set(playLink, "aria-current", stage.view.playground !== undefined && "page");
     mark();
@@ -127,11 +138,13 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
   document
     .querySelector(".lessons")!
     .append(
-      popover(which, ...links, playLink),
+      popover(which, playLink, continueInMenu, ...links),
       stories,
       h("div", { class: "segments", "aria-hidden": "true" }, ...segments),
     );
   document.querySelector(".tools")!.append(
+    foldButton("Switches", "The playground's moves and switches"),
+    foldButton("Diagram", "The diagram of all messages"),
     details,
     button("Share", () => void stage.link().then(share), { class: "quiet share" }),
   );
@@ -187,7 +200,13 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
   addEventListener(noted, () => panel.guessed(lessonProgress()[number]?.guess));
   // The student may return from the lab in another tab.
   document.addEventListener("visibilitychange", () => document.hidden || number === 0 || noteWork(`lesson ${number}`));
-  const follow = (url: string) => void player.open(new URL(url).hash, savedSessionLink);
+  /** The runs that were left in the playground, by their URL fragments, so that Back returns to them. */
+  const runs = new Map<string, Snapshot>();
+  const follow = (url: string) => {
+    if (stage.opened && stage.view.playground) runs.set(stage.opened.hash.replace(/^#?/, "#"), stage.snapshot());
+    const { hash } = new URL(url);
+    void player.open(hash, savedSessionLink, runs.get(hash));
+  };
   addEventListener("hashchange", ({ newURL }) => follow(newURL));
   if (sent) follow(location.href);
 }

@@ -1,7 +1,9 @@
-// The playground's panel, which takes the place of a lesson's question and goals.
+// The playground's panel, which takes the place of a lesson's question and goals, and the ways that lead there.
 
-import { button, h, say, set } from "../ui/dom";
+import { button, h, popover, say, set } from "../ui/dom";
 import type { Player } from "../simulator/player";
+import type { Stage } from "../simulator/stage";
+import { storyTitles } from "../simulator/stories";
 import { bugSwitches, switches } from "./switches";
 
 const sizes = [3, 5, 7];
@@ -16,6 +18,7 @@ export function playgroundPanel(player: Player): HTMLElement {
     { class: "playground", "aria-label": "Moves and switches" },
     h("div", { class: "actions" }, h("strong", {}, "Start with"), ...starts, "servers"),
     clusterMoves(player),
+    inheritedSettings(player),
     bugSwitches(player),
     switches(player, "Add an extension of the paper", "extension", (view) => view.playground?.extensions ?? []),
   );
@@ -41,4 +44,31 @@ function clusterMoves(player: Player): HTMLElement {
     }),
   );
   return group;
+}
+
+/** Returns the note on the settings that came with a lesson or a story. */
+function inheritedSettings(player: Player): HTMLElement {
+  const text = h("span");
+  const reset = button("Reset and restart the servers", () => void player.run(player.stage.view.playground!.reset));
+  const note = h("div", { class: "actions", hidden: true }, text, reset);
+  player.watch(() => {
+    const inherited = player.stage.view.playground?.inherited ?? "";
+    set(note, "hidden", inherited === "");
+    say(text, `This run has ${inherited}.`);
+  });
+  return note;
+}
+
+/** Returns a button that continues the moment of a lesson or a story in the playground. */
+export function continueButton(stage: Stage): HTMLElement {
+  return button("Continue in the playground", () => void stage.playgroundLink().then((hash) => (location.hash = hash)));
+}
+
+/** Returns the menu of the stories. */
+export function storiesMenu(): HTMLElement {
+  const links = [...storyTitles].map(([name, title]) => h("a", { href: `#story=${name}` }, title));
+  links.splice(2, 0, h("a", { href: "#story=figure8&part=d" }, "Figure 8 (c): the decisive moment"));
+  const menu = popover("Stories", ...links);
+  menu.classList.add("stories");
+  return menu;
 }

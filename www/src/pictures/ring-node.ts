@@ -19,6 +19,8 @@ export interface RingServer extends TimelineServer {
   note?: string;
   /** Its newest commands, oldest first. They get the lines that the texts leave free. */
   commands?: readonly ShownCommand[];
+  /** Set if it is cut off. Neighbors with the same number are drawn behind one line. */
+  side?: number | undefined;
   /** True for an empty position on the ring. */
   vacant?: boolean;
   /** True for a running server whose role and term are not known. */

@@ -10,6 +10,7 @@ import { commandsKey, maxCommands } from "./ring-commands";
 import { RingFlights } from "./ring-flights";
 import { RingMessages } from "./ring-messages";
 import { RingNode, type RingServer } from "./ring-node";
+import { partitionPath } from "./ring-partition";
 import { layOut, way, type Geometry, type Point } from "./ring-geometry";
 import type { Moment, ServerNow } from "./timeline";
 
@@ -40,6 +41,7 @@ export class ClusterRing extends HTMLElement {
   #ring = svg("ellipse", { class: "ring" });
   #lines = svg("g", { class: "lines" });
   #cuts = svg("path", { class: "cuts" });
+  #partition = svg("path", { class: "partition" });
   #nodes = svg("g");
   #list: { node: RingNode; line: SVGLineElement }[] = [];
   #messages = new RingMessages((message) => this.#pick({ message }));
@@ -68,6 +70,7 @@ export class ClusterRing extends HTMLElement {
       this.#ring,
       this.#lines,
       this.#cuts,
+      this.#partition,
       this.#nodes,
       this.#messages.layer,
     );
@@ -116,6 +119,8 @@ export class ClusterRing extends HTMLElement {
       "d",
       (moment.cuts ?? []).map(([a, b]) => cross(geometry.spots[a]!, geometry.spots[b]!, geometry.radius)).join(""),
     );
+    const sides = servers.map(({ side }) => side);
+    set(this.#partition, "d", partitionPath(sides, geometry));
     if (moment.live) this.#flights.draw(moment, geometry);
     else this.#messages.draw(moment, at, geometry, picked && "message" in picked ? picked.message : undefined);
   }

@@ -24,7 +24,6 @@ export function stateTable(timeline: Timeline, place: number, { columns, index, 
   const unknown = longest > 0 && servers.every(({ log }) => log.every(({ text }) => text === ""));
   const shown = unknown ? 0 : Math.min(columns, last);
   const indexes = Array.from({ length: shown }, (_, i) => last - shown + 1 + i);
-  const heading = (text: string, kind: string | false = false) => h("th", { scope: "col", class: kind }, text);
   const rows = servers.map((now, i) =>
     h(
       "tr",
@@ -54,6 +53,35 @@ export function stateTable(timeline: Timeline, place: number, { columns, index, 
     h("table", { translate: "no" }, h("thead", {}, h("tr", {}, h("td"), ...headings)), h("tbody", {}, ...rows)),
     h("p", {}, ["Inferred from messages.", logs, ...conflicts].join(" ")),
   );
+}
+
+/** Returns the rest of one server's state of Figure 2: its row without the log and, on a leader, its followers. */
+export function serverTable(timeline: Timeline, index: number, now: ServerNow): HTMLElement {
+  const cells = (values: readonly (number | string)[]) => values.map((value) => h("td", {}, String(value)));
+  const table = (headings: readonly string[], ...rows: [string, HTMLElement[]][]) =>
+    h(
+      "table",
+      { translate: "no" },
+      h("thead", {}, h("tr", {}, h("td"), ...headings.map((text) => heading(text)))),
+      h("tbody", {}, ...rows.map(([name, row]) => h("tr", {}, h("th", { scope: "row" }, name), ...row))),
+    );
+  const { up, commitIndex, lastApplied, timer, progress = [] } = now,
+    name = (server: number) => timeline.servers[server]!.name;
+  const timeout = timer?.kind === "election" ? `${Math.round(timer.to - timer.from)} ms` : "–";
+  const own = table(
+    ["role", "term", "vote", "commitIndex", "lastApplied", "timeout"],
+    [name(index), [...stateCells(timeline, now), ...cells(up ? [commitIndex, lastApplied, timeout] : ["–", "–", "–"])]],
+  );
+  const followers = table(
+    progress.map(({ server }) => name(server)),
+    ["nextIndex", cells(progress.map(({ nextIndex }) => nextIndex))],
+    ["matchIndex", cells(progress.map(({ matchIndex }) => matchIndex))],
+  );
+  return h("div", {}, own, progress.length > 0 ? followers : "");
+}
+
+function heading(text: string, kind: string | false = false): HTMLElement {
+  return h("th", { scope: "col", class: kind }, text);
 }
 
 function stateCells({ servers }: Timeline, { up, cut, role, term, votedFor }: ServerNow): HTMLElement[] {

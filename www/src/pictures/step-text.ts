@@ -1,5 +1,6 @@
 // Describes a step of a trace in one sentence, in the terms of the Raft paper.
 
+import { ownValue } from "../ui/own";
 import { functionName } from "./recording";
 import type { LaneState, Message, Step } from "./steps";
 import {
@@ -170,19 +171,22 @@ export function describeMessage(timeline: Timeline, message: MessageSent): strin
   return `${from}'s ${message.type} to ${to} (${payload(message)})`;
 }
 
+/** The names in the paper of a request's log index and log term, and of its reply's result. */
+const fieldNames: Record<string, string[]> = {
+  RequestVote: ["lastLogIndex", "lastLogTerm", "voteGranted"],
+  RequestPreVote: ["lastLogIndex", "lastLogTerm", "voteGranted"],
+  AppendEntries: ["prevLogIndex", "prevLogTerm", "success"],
+  InstallSnapshot: ["lastIncludedIndex", "lastIncludedTerm"],
+};
+
 /** Lists the fields of a message by their names in Figure 2. */
 export function messageFields({ type, term, reply, yes, index, indexTerm, entries, commit }: MessageSent): string {
-  const [indexName, termName, result] =
-    type === "RequestVote"
-      ? ["lastLogIndex", "lastLogTerm", "voteGranted"]
-      : type === "AppendEntries"
-        ? ["prevLogIndex", "prevLogTerm", "success"]
-        : ["lastIncludedIndex", "lastIncludedTerm", ""];
+  const [indexName = "", termName = "", result = ""] = ownValue(fieldNames, type) ?? [];
   const count = type === "AppendEntries" ? (entries?.length ?? 0) : undefined;
   const fields = reply
-    ? { term, ...(result && { [result]: yes }) }
+    ? { term, [result]: yes }
     : { term, [indexName]: index, [termName]: indexTerm, entries: count, leaderCommit: commit };
   return Object.entries(fields)
-    .flatMap(([name, value]) => (value === undefined ? [] : [`${name}=${value}`]))
+    .flatMap(([name, value]) => (name === "" || value === undefined ? [] : [`${name}=${value}`]))
     .join(" ");
 }

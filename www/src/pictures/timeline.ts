@@ -8,8 +8,8 @@
 import type { Ran } from "./recording";
 import type { Recording } from "./recording-json";
 
-/** Role of a server. A stopped server keeps the role that it had. */
-export type Role = "follower" | "precandidate" | "candidate" | "leader" | "learner";
+/** Role of a server. A stopped server keeps the role that it had. A nonmember is not in its own configuration. */
+export type Role = "follower" | "precandidate" | "candidate" | "leader" | "learner" | "nonmember";
 
 export interface TimelineServer {
   id: string;
@@ -36,6 +36,13 @@ export interface Timer {
   full?: boolean;
 }
 
+/** What a leader knows of a follower's log. */
+export interface Progress {
+  server: number;
+  nextIndex: number;
+  matchIndex: number;
+}
+
 /** A change of a server's state. Absent fields have not changed. */
 export interface ServerChange {
   /** False from a crash to the restart. */
@@ -51,6 +58,8 @@ export interface ServerChange {
   votes?: number[];
   commitIndex?: number;
   lastApplied?: number;
+  /** Empty unless the server leads. */
+  progress?: Progress[];
   /** The applied commands that differ from the log's entry at the same index. Only a faulty Raft has any. */
   appliedCommands?: Record<number, string>;
   /** Index of the oldest entry in the log. Earlier entries are in the snapshot. */
@@ -175,6 +184,7 @@ export interface ServerNow {
   votes: number[];
   commitIndex: number;
   lastApplied: number;
+  progress?: Progress[];
   appliedCommands?: Record<number, string>;
   firstIndex: number;
   snapshot?: string;

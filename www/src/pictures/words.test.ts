@@ -80,6 +80,7 @@ test("configuration entries are labeled old, joint and new once the membership c
 });
 
 test("a server is called a learner only once a leader has reached it", () => {
-  const labelIn = (term: number) => standing({ ...newServer(), role: "learner", term }, 0, String)[0];
-  assert.deepEqual([labelIn(0), labelIn(2)], ["new server", "learner"]);
+  const labelIn = (term: number) => standing({ ...newServer(), role: "nonmember", term }, 0, String)[0];
+  assert.deepEqual([labelIn(0), labelIn(2)], ["new server", "non-member"]);
+  assert.equal(standing({ ...newServer(), up: false, cut: true }, 0, String)[0], "stopped, cut off");
 });

@@ -9,13 +9,13 @@ const roles = {
   candidate: "candidate",
   leader: "leader",
   learner: "learner",
+  nonmember: "non-member",
 };
 
 /** Returns the label for a server's status, followed by shorter alternatives for narrow spaces. */
 export function standing(server: ServerNow, index: number, name: (index: number) => string): string[] {
-  if (!server.up) return ["stopped"];
-  // A learner gets the leader's entries, but a server that has not been added yet gets nothing.
-  if (server.role === "learner" && server.term === 0 && !server.cut) return ["new server", "new"];
+  if (!server.up) return server.cut ? ["stopped, cut off", "stopped"] : ["stopped"];
+  if (server.role === "nonmember" && server.term === 0 && !server.cut) return ["new server", "new"];
   const voted =
     server.role === "follower" && server.leader === null && server.votedFor !== null && server.votedFor !== index;
   const does =

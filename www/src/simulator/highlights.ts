@@ -65,7 +65,7 @@ export class Highlights {
         return !flight.heartbeat;
       }
       case "server":
-        return Object.keys(event).some((key) => !["at", "kind", "server", "timer"].includes(key));
+        return Object.keys(event).some((key) => !["at", "kind", "server", "timer", "progress"].includes(key));
       default:
         return true;
     }

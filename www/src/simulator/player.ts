@@ -71,18 +71,19 @@ export class Player {
   /**
    * Opens the scenario or lesson in a URL fragment, or lesson 1 if the link is damaged. Playback starts unless the link
    * names a moment. If `kept` returns the link to a saved session of the lesson, that session is resumed. A session
-   * saved by saveWhileHidden takes precedence.
+   * saved by saveWhileHidden takes precedence, and so does `run`, which opens paused.
    */
-  async open(hash: string, kept?: (lesson: number) => string | undefined): Promise<Opened> {
+  async open(hash: string, kept?: (lesson: number) => string | undefined, run?: Snapshot): Promise<Opened> {
     const saved = JSON.parse(rememberedInTab()[sessionKey] ?? "null") as SavedSession | null;
-    const left = saved?.hash === hash ? saved : undefined;
+    const returning: SavedSession | undefined = run && { hash, snapshot: run, playing: false };
+    const left = saved?.hash === hash ? saved : returning;
     const session = (lesson: number) => left?.link ?? (linkFields(hash).has("s") ? undefined : kept?.(lesson));
     const opened = await this.stage.open(hash, session, left?.snapshot).catch(async (error: Error) => {
       const first = await this.stage.open("");
       this.trouble = error.message; // set only now, because opening ends the display of an error
       return first;
     });
-    if (left?.playing ?? (!/[#&]at=/.test(hash) || this.trouble)) this.stage.play();
+    if (left?.playing ?? (!/[#&](at|part)=/.test(hash) || this.trouble)) this.stage.play();
     this.saveWhileHidden();
     return opened;
   }

@@ -1,5 +1,5 @@
 // <stage-scene> shows the main picture, which is the ring or the logs, and puts the other one beside the trace. A click
-// on a server or a message opens a menu of actions.
+// on a server or a message opens a menu of actions, and dispatches a "picked" event.
 
 import { button, adaptToTouch, drawOnce, h, onKey, say, set } from "../ui/dom";
 import type { Pick, RingServer } from "../pictures/ring";
@@ -75,6 +75,7 @@ export class StageScene extends HTMLElement {
     this.#ring.addEventListener("click", (event) => {
       if ((event.target as Element).closest("[role=button]") === null) this.#close();
     });
+    this.#ring.addEventListener("pointermove", () => player.stage.view.playground && player.stage.slowMessages());
     new ResizeObserver(() => {
       this.#isRingSmall = getComputedStyle(this.#ring).getPropertyValue("--ring-labels") === "names";
       player.redraw();
@@ -96,13 +97,15 @@ export class StageScene extends HTMLElement {
     const servers = present.map((server, i): RingServer => {
       // The logs already show each server's role, so the small ring beside them omits it.
       if (picture === "logs") return { ...server, standing: [] };
-      const shown = lessonNumber === clientsLesson ? withValue(present, i, scene.moment.servers[i]!) : server;
+      const now = scene.moment.servers[i]!,
+        side = now.cut ? view.playground?.sides[i] : undefined;
+      const shown = lessonNumber === clientsLesson ? withValue(present, i, now) : { ...server, side };
       return this.#isRingSmall ? { ...shown, standing: [] } : shown;
     });
     this.#ring.draw(servers, scene.moment, scene.moving, this.#picked);
-    const logs = `${scene.moment.place} ${present.length}`;
+    const logs = `${scene.moment.place} ${present.length} ${view.playground !== undefined}`;
     if (!this.#logs.hidden && (logs !== this.#drawnLogs || scene.from < Infinity))
-      this.#logs.draw(present, scene.moment);
+      this.#logs.draw(present, scene.moment, view.playground !== undefined);
     this.#drawnLogs = logs;
     this.#drawQuorums();
     this.#drawClients(scene);
@@ -191,6 +194,7 @@ export class StageScene extends HTMLElement {
     this.#resume = this.#player.stage.playing;
     this.#player.stage.pause();
     this.#picked = what;
+    this.dispatchEvent(new CustomEvent<Pick>("picked", { detail: what, bubbles: true }));
     this.#opener = "server" in what && picture === this.#logs ? this.#logs.buttonOf(what.server) : undefined;
     this.#menu.replaceChildren(
       h("p", {}, h("strong", {}, title[0]), ` ${title[1]}`),

@@ -18,6 +18,7 @@ import { linkFields } from "../ui/link";
 import { loadProgram, loadScript } from "../platform/program";
 import { pack, unpack } from "./link";
 import { migrateScenario } from "./migrate";
+import { storyTitles } from "./stories";
 import type { Answer, Call, Start } from "./stage.worker";
 import { emptyView, type Action, type View } from "./view";
 
@@ -131,10 +132,9 @@ interface Reply {
   view: View;
   /** Only in the answer that begins a lesson. */
   lesson?: Lesson;
-  /** The titles and numbers of the lessons, and the names of the stories, only in the first answer. */
+  /** The titles and numbers of the lessons, only in the first answer. */
   lessons?: string[];
   numbers?: number[];
-  stories?: string[];
 }
 
 /** The default speed, at which one can see votes travel and election timers run down. */
@@ -143,6 +143,9 @@ const slowest = 1 / 1000;
 const fastest = 10;
 /** The cap on real time per frame, in milliseconds, so that the page does not fast-forward after being hidden. */
 const longestFrame = 100;
+/** For this many real milliseconds after `slowMessages`, messages travel at most at this speed. */
+const slowTime = 2000;
+const slowSpeed = 1 / 250;
 const defaultPlaygroundServers = 5;
 const playgroundText = [
   "Try to break it.",
@@ -165,7 +168,7 @@ function defaultFirst(isLesson: boolean): number {
 function parseReply(json: string, first: number): Reply {
   if (first === 1) return JSON.parse(json) as Reply;
   return JSON.parse(json, function (this: { by?: string; term?: number; events?: unknown }, key, value: unknown) {
-    const verbatim = this.by === "test" || this.term !== undefined || (this.events && ["text", "out"].includes(key));
+    const verbatim = this.by === "test" || this.term !== undefined || key === "out" || (this.events && key === "text");
     return typeof value !== "string" || verbatim ? value : value.replace(/\bS([1-9])\b/g, (_, n) => `S${n - 1}`);
   }) as Reply;
 }
@@ -195,8 +198,6 @@ export class Stage {
   /** The lessons' titles and their stable ids: see raft/stage/lesson.go. */
   lessons: readonly string[] = [];
   numbers: readonly number[] = [];
-  /** The names of the scenarios in raft/testdata. */
-  stories: readonly string[] = [];
   /** Virtual time divided by real time: 0.05 shows 50 ms in a second. */
   speed = defaultSpeed;
   /** What is open, whether the page or a script has opened it. Undefined while something else is being opened. */
@@ -221,6 +222,7 @@ export class Stage {
   #at = 0;
   #place = 0;
   #frame: number | undefined;
+  #slowUntil = 0;
   #queue: Promise<unknown> = Promise.resolve();
   #moment: Moment | undefined;
   #listeners = new Set<(change: StageChange) => void>();
@@ -258,7 +260,9 @@ export class Stage {
     if (this.playing || this.#isWaiting) return;
     let last = performance.now();
     const frame = async (time: number) => {
-      const passed = Math.min(longestFrame, Math.max(0, time - last)) * this.speed;
+      const isSlow = time < this.#slowUntil && this.speed <= defaultSpeed && this.moment().flights.size > 0;
+      const speed = isSlow ? Math.min(this.speed, slowSpeed) : this.speed;
+      const passed = Math.min(longestFrame, Math.max(0, time - last)) * speed;
       last = time;
       // Playback pauses if the simulator reports a safety violation or reaches the scenario's length limit.
       await this.#enqueue(() => this.#advance(passed)).catch(() => this.pause());
@@ -266,6 +270,11 @@ export class Stage {
     };
     this.#frame = requestAnimationFrame(frame);
     this.#changed(this.timeline.events.length);
+  }
+
+  /** Slows the messages down for a moment, so that one can be clicked. A speed above the default stays as it is. */
+  slowMessages(): void {
+    this.#slowUntil = performance.now() + slowTime;
   }
 
   pause(): void {
@@ -356,8 +365,10 @@ export class Stage {
   }
 
   /** Opens a URL fragment: "13" for the 13th lesson, "lesson=11" for the lesson with that id, "play" or "play=7" for
-   * the playground, "story=figure8" for a file of raft/testdata, or a result of link(). "s=" is an empty scenario, and
-   * the default is lesson 1. "first=0" or "first=1" says whether the servers are displayed from S0 or from S1; commands
+   * the playground, "story=figure8" for a file of raft/testdata, or a result of link(). "part=d" opens a story at its
+   * note that begins with "(d)". "s=" is an empty scenario, and the default is lesson 1.
+   *
+   * "first=0" or "first=1" says whether the servers are displayed from S0 or from S1; commands
    * and state() always count from 1. If `saved` returns a result of link() for the lesson's id, that session is
    * resumed. A snapshot of the same lesson or scenario takes precedence. */
   open(hash: string, saved?: (lesson: number) => string | undefined, snapshot?: Snapshot): Promise<Opened> {
@@ -384,7 +395,7 @@ export class Stage {
         this.begin = this.timeline.end;
         opened = this.#describe(named, hash);
         if (text) await this.#load((lesson ? sharedLine : "") + migrateScenario(text));
-        this.seek(at ? Number.parseFloat(at) : named ? 0 : this.timeline.end);
+        this.seek(at ? Number.parseFloat(at) : named ? this.#timeOfPart(what.get("part")) : this.timeline.end);
         if (!lesson && !servers) this.begin = this.#at;
         const session = saved?.(lesson);
         if (snapshot?.lesson === lesson) await this.#restore(snapshot);
@@ -409,6 +420,10 @@ export class Stage {
     const typed = Number.parseInt(named ?? first, 10);
     if (Number.isNaN(typed) || (named !== undefined && this.numbers.includes(typed))) return typed || undefined;
     return this.numbers[typed - 1] ?? typed;
+  }
+
+  #timeOfPart(part: string | undefined): number {
+    return this.timeline.events.find((event) => event.kind === "note" && event.text.startsWith(`(${part})`))?.at ?? 0;
   }
 
   async #resume(session: Map<string, string>): Promise<void> {
@@ -445,6 +460,13 @@ export class Stage {
     const playsOn = this.playing && this.#at === this.timeline.end && !this.#subject.startsWith("story=");
     if (!playsOn) after.push(`at=${this.#at}`);
     return `#${[...before, `s=${await pack(this.#text)}`, ...after].join("&")}`;
+  }
+
+  /** Returns the URL fragment that continues this moment in the playground. */
+  async playgroundLink(): Promise<string> {
+    const [at, first] = [this.#at, this.#first];
+    const { out } = await this.#enqueue(() => this.#call("until", at, ""));
+    return `#play=${defaultPlaygroundServers}&s=${await pack(out)}&first=${first}&at=${at}`;
   }
 
   async lesson(number: number): Promise<Lesson> {
@@ -516,7 +538,8 @@ export class Stage {
     if (lesson) return { lesson, hash, title: lesson.title, text: lesson.text };
     if (this.view.playground) return { lesson, hash, title: "Playground", text: playgroundText };
     const note = this.timeline.events.find((event) => event.kind === "note" && event.by === "test");
-    return { lesson, hash, title: named ?? "A scenario", text: named && note?.kind === "note" ? [note.text] : [] };
+    const title = storyTitles.get(named ?? "") ?? "A scenario";
+    return { lesson, hash, title, text: named && note?.kind === "note" ? [title, note.text] : [] };
   }
 
   /** Returns the number of events before `at`, which must be the time of the last event before the playhead. */
@@ -575,7 +598,6 @@ export class Stage {
     this.#text = reply.text;
     this.lessons = reply.lessons ?? this.lessons;
     this.numbers = reply.numbers ?? this.numbers;
-    this.stories = reply.stories ?? this.stories;
     this.#lesson = reply.view.done.length > 0 ? (reply.lesson ?? this.#lesson) : undefined;
     this.branches = reply.branches;
     // The playhead usually follows. If it does not, its next move asks for its own view.

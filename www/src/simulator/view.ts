@@ -29,6 +29,11 @@ export interface Playground {
   serverMoves: Action[][];
   /** A move that is impossible at this moment has no command. */
   clusterMoves: Action[];
+  /** For each server, the index of the first server that it reaches. */
+  sides: number[];
+  /** The settings that came with a lesson or a story, in words, and the command that resets them. */
+  inherited: string;
+  reset: string;
 }
 
 export interface View {

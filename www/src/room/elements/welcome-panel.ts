@@ -28,7 +28,8 @@ export class WelcomePanel extends HTMLElement {
         "This tab is a real Raft server. ",
         isPhone()
           ? "Phones and tablets pause hidden tabs, so start with the lessons, which need only one."
-          : "Open two more, then close the leader.",
+          : "Open two more, then close the leader. ",
+        isPhone() ? "" : h("span", {}, "Or try ", h("a", { href: at("learn/#play") }, "the playground"), "."),
       ),
       h("div", { class: "actions" }, ...this.#buttons()),
       h(

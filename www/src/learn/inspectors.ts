@@ -1,0 +1,61 @@
+// The playground's inspectors show the server and the message that were clicked last. They follow the playhead.
+
+import { button, drawOnce, h, say, set } from "../ui/dom";
+import type { Pick } from "../pictures/ring";
+import { serverTable } from "../pictures/state-table";
+import { describeMessage, messageFields } from "../pictures/step-text";
+import type { Player, Scene } from "../simulator/player";
+
+export class Inspectors {
+  #table = h("div", { class: "state-table", tabindex: 0, role: "group", "aria-label": "State of the server" });
+  #description = h("span");
+  #fields = h("code", { translate: "no" });
+  #serverPart = this.#part("server", this.#table, () => (this.#server = undefined));
+  #messagePart = this.#part(
+    "message",
+    h("p", {}, this.#description, " ", this.#fields),
+    () => (this.#sent = undefined),
+  );
+  readonly element = h("section", { class: "inspectors", hidden: true }, this.#messagePart, this.#serverPart);
+  /** The index of the server, and that of the event in which the message was sent. */
+  #server: number | undefined;
+  #sent: number | undefined;
+
+  constructor(readonly player: Player) {
+    document.addEventListener("picked", (event) => this.#inspect((event as CustomEvent<Pick>).detail));
+    player.watch((scene) => this.#draw(scene));
+  }
+
+  #part(name: string, content: HTMLElement, forget: () => void): HTMLElement {
+    const close = () => {
+      forget();
+      document.querySelector<HTMLElement>("cluster-logs button")?.focus({ preventScroll: true });
+      this.player.redraw();
+    };
+    return h("div", {}, content, button("✕", close, { class: "quiet", "aria-label": `Close the ${name}'s details` }));
+  }
+
+  #inspect(what: Pick): void {
+    const { events } = this.player.stage.timeline;
+    if ("server" in what) this.#server = what.server;
+    else this.#sent = events.findIndex((event) => event.kind === "sent" && event.message === what.message);
+  }
+
+  #draw({ timeline, moment, from }: Scene): void {
+    const { playground, servers } = this.player.stage.view;
+    if (!playground) this.#server = undefined;
+    if (!playground || from <= (this.#sent ?? -1)) this.#sent = undefined; // the history was replaced
+    const index = this.#server ?? -1,
+      server = index < servers ? moment.servers[index] : undefined,
+      message = timeline.events[this.#sent ?? -1];
+    set(this.#serverPart, "hidden", !server);
+    set(this.#messagePart, "hidden", !message);
+    set(this.element, "hidden", !server && !message);
+    if (server) drawOnce(this.#table, [index, { ...server, log: [] }], () => [serverTable(timeline, index, server)]);
+    if (message?.kind !== "sent") return;
+    const isSent = moment.place > this.#sent!,
+      state = moment.flights.has(message.message) ? "in flight" : isSent ? "no longer in flight" : "not sent yet";
+    say(this.#description, `${describeMessage(timeline, message)}, ${state}:`);
+    say(this.#fields, messageFields(message));
+  }
+}
