@@ -211,7 +211,7 @@ func (p *Page) OpenExtra() *Server {
 		p.Request("over", nil)
 		return nil
 	}
-	c.Store, c.CheckOwner = store, store.ownerCheck()
+	c.Store, c.Teaches, c.CheckOwner = store, p.Teaches, store.ownerCheck()
 	c.Ended = func(why error) {
 		go func() {
 			if others, _ := store.otherServers(); errors.Is(why, ErrForcedNewCluster) && len(others) > 0 {

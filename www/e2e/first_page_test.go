@@ -171,3 +171,42 @@ func newLinkIsMadeOnce(t *testing.T, _ *room, tb *tab) {
 	look(t, tb, "renewed")
 	invite.button("Close").click()
 }
+
+// After all tabs were closed, a new tab still gets the log, and not only a snapshot.
+func TestNewTabGetsTheLogAfterAReturn(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	r := startRoom(t, browserOptions{})
+	tabs := r.openTabs(2)
+	r.put(tabs[0], "one", "1")
+	r.waitAcked(tabs...)
+	r.kill()
+	r.again()
+	first := r.openTab()
+	r.waitAlone(first, 1)
+	tabs = []*tab{first, r.openTab(), r.openTab()}
+	r.waitCluster(3, tabs...)
+	r.waitAcked(tabs...)
+	for _, tb := range tabs {
+		if index := tb.state().SnapshotIndex; index != 0 {
+			t.Errorf("%v has a snapshot up to %d in place of the log", tb, index)
+		}
+	}
+}
+
+func TestDoubleClickRemovesNoServer(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tabs := startRoom(t, browserOptions{}).openTabs(2)
+	first := tabs[0]
+	first.front()
+	first.find(fmt.Sprintf(`tabraft-ring .server[aria-label*=%q] .disc`, tabs[1].state().Name)).click()
+	remove := first.find("tabraft-details button.danger")
+	remove.click()
+	remove.wantText("Remove permanently?")
+	remove.clickWith(first.secondClickAt)
+	first.eval(`new Promise(requestAnimationFrame)`, nil)
+	remove.wantText("Remove permanently?")
+	remove.click()
+	waitState(t, "one member", gatherTimeout, func(s State) bool { return len(s.Members) == 1 }, first)
+}

@@ -277,7 +277,7 @@ func TestLessonAfterOtherMoves(t *testing.T) {
 		const steps = "cut 1\nplay 400ms\npropose 1 x=1\npropose leader x=2\nheal\nplay 1s"
 		tb.eval(fmt.Sprintf(`stage.open("6").then(() => stage.run(%q))`, steps), nil)
 		tb.find(".why a").click()
-		tb.find(".which").wantText("prevote")
+		tb.find(".which").wantText("The rules of pre-votes")
 	})
 }
 

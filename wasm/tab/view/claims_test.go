@@ -111,6 +111,8 @@ var claims = []claim{
 	{"1 of 3 servers connected, 2 needed: nothing can commit here.",
 		func(f *Facts) bool { return !f.commits() && f.reached() == 1 }},
 	{"The network is partitioned.", func(f *Facts) bool { return len(f.Teaching.Groups) > 1 }},
+	{"The signaling server cannot be reached, so other browsers cannot be found. This server keeps trying.",
+		func(f *Facts) bool { return !f.commits() && f.signals(mesh.SignalingOffline) }},
 	{"If a tab was closed, open the room again in its browser: each new tab brings one back.",
 		func(f *Facts) bool { return !f.commits() && len(f.Teaching.Groups) == 0 }},
 	{"It may be a removed server or a standby, so open tabs until enough are connected.",

@@ -59,7 +59,7 @@ func TestMessagesForDistantServers(t *testing.T) {
 		"the browser knows it at once": {[]facts{connecting, noNetwork}, NoQuorum, offline, "open the room again"},
 		"nobody knows it yet":          {[]facts{connecting}, NoQuorum, "still sees the others", "open the room again"},
 		"the server was on this device": {[]facts{lost, func(f *Facts) { f.Run.LocalSignaling = true }},
-			NoQuorum, "open the room again", "offline"},
+			NoQuorum, "The signaling server cannot be reached", "open the room again"},
 		"one browser goes on": {[]facts{func(f *Facts) { f.inBrowser(2); f.inBrowser(3) }, noNetwork},
 			Signaling, offline + " The cluster keeps running in this browser", ""},
 		"a new server without a network": {[]facts{joins, connecting, noNetwork}, Signaling, offline, ""},

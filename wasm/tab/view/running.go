@@ -224,6 +224,9 @@ func (f *Facts) noQuorum(s *State) (Problem, string) {
 	case elsewhere > 0 && f.Run.Mesh.Refusal != nil:
 		return NoQuorum, reason + " The signaling server rejects this server, which keeps retrying: " +
 			f.Run.Mesh.Refusal.Error()
+	case elsewhere > 0 && f.Run.Mesh.Signaling == mesh.SignalingOffline:
+		return NoQuorum, reason + " The signaling server cannot be reached, so other browsers cannot be found. " +
+			"This server keeps trying."
 	case q.Alive+listed >= q.Needed:
 		return NoQuorum, reason +
 			" The signaling server still sees the others, and this server keeps trying to connect."

@@ -64,7 +64,7 @@ export function svg<K extends keyof SVGElementTagNameMap>(
 }
 
 /** A button that calls fn when pressed. */
-export function button(label: string, fn: () => void, attributes: Attributes = {}): HTMLButtonElement {
+export function button(label: string, fn: (event: MouseEvent) => void, attributes: Attributes = {}): HTMLButtonElement {
   const element = h("button", { type: "button", ...attributes }, label);
   element.addEventListener("click", fn);
   return element;

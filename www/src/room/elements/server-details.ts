@@ -58,7 +58,7 @@ export class ServerDetails extends HTMLElement {
   #restore = button("Restore…", () => void document.querySelector<ForceCluster>("tabraft-anew")?.askRestore(), {
     title: "Servers of this browser that were archived in the last week",
   });
-  #remove = button("", () => this.#removeServer(), { class: "danger" });
+  #remove = button("", (event) => this.#removeServer(event), { class: "danger" });
   #removal = checkbox((on) => live.api?.settings({ removeAfterMs: on ? removeAfter : 0 }));
   #handOver = checkbox((on) => live.api?.settings({ handOver: on }));
   #settings = h(
@@ -182,7 +182,8 @@ export class ServerDetails extends HTMLElement {
     this.#handOver.show(state.settings.handOver, "Hand over leadership when the leader's tab is closed");
   }
 
-  #removeServer(): void {
+  #removeServer({ detail: clicks }: MouseEvent): void {
+    if (clicks > 1) return; // the confirmation needs a click of its own
     if (!this.#confirming) {
       this.#confirming = true;
       live.redraw();
