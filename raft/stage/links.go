@@ -29,10 +29,10 @@ func (w *World) setCut(a, b raft.ID, apart bool) {
 		return
 	}
 	for _, l := range [2]link{{a, b}, {b, a}} {
-		if apart {
-			w.cutLinks[l] = w.cutLinks[l]
-		} else {
+		if !apart {
 			delete(w.cutLinks, l)
+		} else if !w.isCut(l.from, l.to) {
+			w.cutLinks[l] = cut{}
 		}
 	}
 }

@@ -106,7 +106,7 @@ func TestPlayground(t *testing.T) {
 		friend.find(".stories summary").click()
 		friend.find(".stories a").having("A split vote").click()
 		friend.find(".which").wantText("A split vote")
-		friend.eval(`history.back()`, nil)
+		friend.leaveBy("history.back()")
 		friend.find(".which").wantText("Playground")
 		stageHas(t, friend, "the stopped server", `s.servers.length === 3 && !s.servers[2].up`)
 	})
