@@ -263,7 +263,7 @@ func (w *World) checkCommit(h *host, was *checkedState) {
 			}
 			continue
 		}
-		if was.Role != raft.Leader {
+		if was.Role != raft.Leader && h.seen.Role != raft.Leader {
 			w.fail(ruleCore, h, "S%d commits entry %d, which no leader did", h.id, i)
 		}
 		w.addCommit(e, h.seen.Term)

@@ -137,9 +137,10 @@ func (w *World) partitionMoves(h *host) []action {
 }
 
 // reconnectMoves moves a server to the largest other side of a partition. The page's own "Reconnect" would connect it to
-// all sides at once. If each server that is cut off is alone, that makes no difference.
+// all sides at once, or to nobody if all the others are unplugged. If each server that is cut off is alone, and some
+// server is not, that makes no difference.
 func (w *World) reconnectMoves(h *host) []action {
-	if w.countHosts(func(other *host) bool { return w.isCutOff(other) && !w.isUnplugged(other) }) == 0 {
+	if cutOff := w.countHosts(w.isCutOff); cutOff == w.countHosts(w.isUnplugged) && cutOff < len(w.hosts) {
 		return nil
 	}
 	var sides [][]raft.ID

@@ -25,7 +25,7 @@ type drawnEntry struct {
 // drawnServer is a server as the page knows it. Log begins at index 1, and has zero entries where a snapshot arrived.
 type drawnServer struct {
 	Up, Cut                       bool
-	Role                          string
+	Role, Snapshot                string
 	Term, CommitIndex, FirstIndex int
 	Log                           []drawnEntry
 }
@@ -60,8 +60,8 @@ type observer struct {
 	t          *testing.T
 	read       int // the number of events that were replayed
 	servers    []drawnServer
-	leaders    map[int]drawnLeader      // by term, as last seen while it led
-	logs       map[[2]int][2]drawnEntry // by index and term: the entry and the one before it
+	leaders    map[int]drawnLeader // by term, as last seen while it led
+	logs       map[[2]int]string   // by index and term: the entry, and the term of the one before it
 	commits    []drawnCommit
 	writes     []string // the committed writes that took effect
 	runsTwice  bool
@@ -71,7 +71,7 @@ type observer struct {
 }
 
 func newObserver(t *testing.T) *observer {
-	return &observer{t: t, leaders: map[int]drawnLeader{}, logs: map[[2]int][2]drawnEntry{},
+	return &observer{t: t, leaders: map[int]drawnLeader{}, logs: map[[2]int]string{},
 		writes: []string{"nothing"}, operations: map[int]*drawnOperation{}, violated: map[string]bool{}}
 }
 
@@ -152,8 +152,11 @@ func (o *observer) judge() {
 }
 
 func (o *observer) judgeLog(s drawnServer) {
-	for index := s.FirstIndex + 1; index <= len(s.Log); index++ {
-		key, pair := [2]int{index, s.Log[index-1].Term}, [2]drawnEntry(s.Log[index-2:index])
+	_, before, _ := strings.Cut(s.Snapshot, ", term ")
+	for index := s.FirstIndex; index <= len(s.Log); index++ {
+		entry := s.Log[index-1]
+		key, pair := [2]int{index, entry.Term}, fmt.Sprint(entry, before)
+		before = fmt.Sprint(entry.Term)
 		if known, isKnown := o.logs[key]; isKnown && known != pair {
 			o.violated["Log Matching"] = true
 		}
@@ -326,6 +329,8 @@ func TestVerdictInRareSituations(t *testing.T) {
 			"Fresh reads"},
 		{5, "cut 5, choose 4 Cut off together, choose 0 New server, choose 0 New server, ask 1 1 x=1, play 99ms", ""},
 		{5, "choose 5 Remove, play 250ms", ""},
+		{3, "cut 1, cut 2, cut 3, choose 2 Reconnect", ""},
+		{3, "bug commit-by-counting, choose 3 Remove, play 200ms, choose 1 Remove, play 30.893ms, cut 2, tick 2", ""},
 	} {
 		l, o := newPlayer(t, c.servers), newObserver(t)
 		for _, command := range strings.Split(c.commands, ", ") {
