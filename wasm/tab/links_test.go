@@ -27,9 +27,11 @@ func TestQuorumLost(t *testing.T) {
 		leader.Crash()
 		w.await("it reports why nothing commits", func() bool { return last.State().Problem == "no-quorum" })
 		state := last.State()
-		want := "1 of 3 servers connected, 2 needed: nothing can commit here. " +
-			"If a tab was closed, open the room again in its browser: each new tab brings one back."
-		if state.Reason != want {
+		advice := "If a tab was closed, open the room again in its browser: each new tab brings one back."
+		if w.problem == view.Signaling {
+			advice = "The signaling server cannot be reached, so other browsers cannot be found. This server keeps trying."
+		}
+		if state.Reason != "1 of 3 servers connected, 2 needed: nothing can commit here. "+advice {
 			t.Errorf("reason %q", state.Reason)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -59,7 +61,7 @@ func TestQuorumLost(t *testing.T) {
 }
 
 // After a minute without peers, a page suggests that the invite link may have changed. It never does so if all servers
-// are stored in its own browser.
+// are stored in its own browser, or if the lack of signaling explains the silence.
 func TestNewLinkIsMentionedOnlyIfThereMayBeOne(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 		others := []raft.ID{servers[1].id, servers[2].id}
@@ -72,7 +74,8 @@ func TestNewLinkIsMentionedOnlyIfThereMayBeOne(t *testing.T) {
 			for second := range 120 {
 				time.Sleep(time.Second)
 				state := s.State()
-				if says := strings.Contains(state.Reason, "new link"); says != (second >= 59 && stored == nil) {
+				mayBeOld := second >= 59 && stored == nil && w.problem != view.Signaling
+				if says := strings.Contains(state.Reason, "new link"); says != mayBeOld {
 					t.Fatalf("after %d s, with %d servers in this browser: %s", second+1, len(stored), state.Reason)
 				}
 			}
