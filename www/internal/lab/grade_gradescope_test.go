@@ -16,7 +16,8 @@ import (
 )
 
 // runAutograder runs the command of an autograder's script on a submission, and returns the score and the output.
-func runAutograder(t *testing.T, autograder, submission string) (score float64, out string) {
+// mustFail says whether the command has to fail the job.
+func runAutograder(t *testing.T, autograder, submission string, mustFail bool) (score float64, out string) {
 	t.Helper()
 	script, err := os.ReadFile(filepath.Join(autograder, "run_autograder"))
 	must.Succeed(t, err)
@@ -31,8 +32,8 @@ func runAutograder(t *testing.T, autograder, submission string) (score float64, 
 	status, out, errs := lab(t, args...)
 	var got struct{ Score float64 }
 	text, err := os.ReadFile(filepath.Join(results, "results.json"))
-	if err := errors.Join(err, json.Unmarshal(text, &got)); err != nil || status != command.ExitOK {
-		t.Fatalf("%v\n%s%s", err, out, errs)
+	if err := errors.Join(err, json.Unmarshal(text, &got)); err != nil || (status != command.ExitOK) != mustFail {
+		t.Fatalf("%v, status %d\n%s%s", err, status, out, errs)
 	}
 	return got.Score, out
 }
@@ -58,13 +59,13 @@ func TestAutogradersGradeTheSameCodeAsTheTerminal(t *testing.T) {
 	}
 	gradeAgain(t, dir, "-gradescope", autograder)
 
-	// Classroom 50 sets this variable, and gets its scores multiplied by 100.
+	// Classroom 50 sets this variable, gets its scores multiplied by 100, and a failed job if there is no grade.
 	for tag, full := range map[string]float64{"": 10, "submit/1": 1000} {
 		t.Setenv("SUBMISSION_TAG", tag)
-		if score, out := runAutograder(t, autograder, filepath.Join(dir, "ann")); score != full {
+		if score, out := runAutograder(t, autograder, filepath.Join(dir, "ann"), false); score != full {
 			t.Errorf("Ann has %v of %v points: %s", score, full, out)
 		}
-		score, out := runAutograder(t, autograder, filepath.Join(dir, "bo"))
+		score, out := runAutograder(t, autograder, filepath.Join(dir, "bo"), tag != "")
 		if score != 0 || !strings.Contains(out, "no grade yet") || !strings.Contains(out, "into assignment4/src/raft") {
 			t.Errorf("Bo has %v points: %s", score, out)
 		}

@@ -186,10 +186,15 @@ func (q *chainBuilder) startAtCaller() {
 var callsPanic = regexp.MustCompile(`^(panic\(|log\.Panic)`)
 
 // usesOnlyParameters reports whether a statement reads a parameter, and neither another variable nor a field or the
-// result of a method. In x = max(x, parameter), the old value of x does not count.
+// result of a method. In x = max(x, parameter), the old value of x does not count. A parameter that the function
+// assigns is another variable.
 func usesOnlyParameters(s *record.Site) bool {
 	isParameter := func(o *record.Operand) bool {
-		return s.Function[0].Has(func(parameter *record.Operand) bool { return parameter.Text == o.Text })
+		assigns := func(other record.Site) bool {
+			return other.Has(func(w *record.Operand) bool { return w.IsWrite() && w.Text == o.Text })
+		}
+		return s.Function[0].Has(func(parameter *record.Operand) bool { return parameter.Text == o.Text }) &&
+			!slices.ContainsFunc(s.Function[1:], assigns)
 	}
 	isMax := func(o *record.Operand) bool {
 		return o != nil && o.Kind == record.Call && o.Name == "max" && slices.ContainsFunc(o.Children, isParameter)

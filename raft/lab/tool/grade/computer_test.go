@@ -60,7 +60,7 @@ func TestCheckThatTheComputerEndsGivesNoGrade(t *testing.T) {
 		}
 	}
 
-	o := Options{Host: hostThatFails(t, "submission.wasm", fillsDisk)}
+	o := Options{Folder: filepath.Join(dir, OutFolder), Host: hostThatFails(t, "submission.wasm", fillsDisk)}
 	_, onTextbook, err := Exams(t.Context(), found(t, dir), o)
 	if !strings.Contains(fmt.Sprint(WithRemedy(err)), "The disk is full") {
 		t.Errorf("the exams of %q are about the textbook, with the error %v", onTextbook, err)
