@@ -43,6 +43,7 @@ type page struct {
 		Extensions   []struct{ Name string }
 		ServerMoves  [][]pageAction
 		ClusterMoves []pageAction
+		KeyMoves     map[string]string
 	}
 }
 
@@ -370,6 +371,7 @@ func TestMovesThatTheTextAsksForLeadToTheGoal(t *testing.T) {
 		4:  {"tick 2", "tick 3", "tick 4", "tick 4, tick 3"},
 		5:  {"crash 3", "crash 3 2, propose 1 x=1, restart 3", "crash 3 2, propose 1 x=1, restart 2 3", "cut 2, cut 3"},
 		6:  {"cut 1, play 500ms, propose leader x=1, play 80ms, propose 1 x=2, heal 1", "propose 1 x=1, play 80ms"},
+		8:  {"crash 7, tick 1, play 500ms", "tick 1, play 30ms, cut 6, crash 4, play 500ms"},
 		11: {"restart 3, tick 2, play 50ms"},
 	}
 	for _, verb := range []string{"crash", "cut"} {

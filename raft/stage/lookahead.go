@@ -24,6 +24,7 @@ type verdict int
 const (
 	onPath      verdict = iota + 1
 	needsQuorum         // they do once enough voters are back
+	needsAll            // they do once all servers are back
 	deadEnd
 )
 
@@ -64,6 +65,9 @@ func (s *Story) judge() verdict {
 	}
 	if reason, regain := s.regainQuorum(); reason != "" && s.leadsToGoal(regain.commands) {
 		return needsQuorum
+	}
+	if reason, regain := s.regainAll(); reason != "" && s.leadsToGoal(regain.commands) {
+		return needsAll
 	}
 	return deadEnd
 }

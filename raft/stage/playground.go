@@ -1,6 +1,7 @@
 package stage
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -67,6 +68,7 @@ func (w *World) playgroundJSON() string {
 	o.raw("extensions", switchList(extensions[:], on[:]))
 	o.raw("serverMoves", list(menus))
 	o.raw("clusterMoves", actionList(w.clusterMoves()))
+	o.raw("keyMoves", w.keyMovesJSON())
 	o.raw("sides", list(sides))
 	o.text("inherited", enumerate(w.inheritedSettings()))
 	o.text("reset", resetSettings)
@@ -200,6 +202,30 @@ func (w *World) clusterMoves() []action {
 		heal.commands = "heal"
 	}
 	return []action{restart, heal, add, {"Add voters at once (unsafe)", w.imposeCommand()}}
+}
+
+// keyMovesJSON returns the commands of the moves that have a key. One that is impossible now has none.
+func (w *World) keyMovesJSON() string {
+	o := object{'{'}
+	if leader := w.currentLeader(); leader != nil {
+		o.text("write", fmt.Sprintf("ask %d %s", leader.id, w.requests()[0].commands))
+		o.text("restartLeader", fmt.Sprintf("crash %d\nrestart %[1]d", leader.id))
+	}
+	waiting := slices.DeleteFunc(w.runningHosts(nil), func(h *host) bool {
+		return h.leads() || !h.seen.conf.IsVoter(h.id)
+	})
+	slices.SortStableFunc(waiting, func(a, b *host) int {
+		return cmp.Compare(a.core.NextDeadline()-a.now, b.core.NextDeadline()-b.now)
+	})
+	if len(waiting) > 0 {
+		o.text("timeOutOne", fmt.Sprintf("tick %d", waiting[0].id))
+	}
+	if len(waiting) > 1 {
+		o.text("timeOutTwo", fmt.Sprintf("tick %d %d", waiting[0].id, waiting[1].id))
+	}
+	o.text("restartAll", "restart")
+	o.text("fork", playText(tick))
+	return o.end()
 }
 
 // imposeCommand makes all servers voters without joint consensus, and tells only those that are present. It returns ""

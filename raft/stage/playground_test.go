@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft"
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
@@ -224,6 +225,11 @@ func (l *learner) takeOfferedMove(random *rand.Rand, mayBeUnsafe bool) {
 		}
 	case 1:
 		moves = commandsOf(playground.ClusterMoves)
+		for _, name := range []string{"write", "restartLeader", "timeOutOne", "timeOutTwo"} {
+			if command := playground.KeyMoves[name]; command != "" {
+				moves = append(moves, command)
+			}
+		}
 	case 2, 3:
 		moves = commandsOf(slices.Concat(playground.ServerMoves...))
 	}
@@ -238,6 +244,36 @@ func (l *learner) takeOfferedMove(random *rand.Rand, mayBeUnsafe bool) {
 	if l.story.at == before {
 		l.failf("the last move was refused")
 	}
+}
+
+func TestKeyMoves(t *testing.T) {
+	l := &learner{t: t, story: NewStory()}
+	l.read(l.story.Call("playground", 5, ""))
+	press := func(name string) { l.act(l.page.Playground.KeyMoves[name]) }
+	want := func(what string, n int, match func(*host) bool) {
+		t.Helper()
+		if got := l.story.countHosts(match); got != n {
+			l.failf("%d servers are %s, want %d", got, what, n)
+		}
+	}
+	campaigns := func(h *host) bool { return h.seen.Role == raft.Candidate }
+	press("write")
+	l.watch(50 * time.Millisecond)
+	want("up to date", 5, func(h *host) bool { return h.seen.log.last() == 3 })
+	press("restartLeader")
+	want("leaders", 0, (*host).leads)
+	want("present", 5, l.story.isPresent)
+
+	before := l.story.at
+	press("timeOutTwo")
+	want("candidates", 2, campaigns)
+	l.actAt(before, l.page.Playground.KeyMoves["fork"])
+	want("candidates", 0, campaigns)
+	press("timeOutOne")
+	want("candidates", 1, campaigns)
+	l.act("crash 1 2")
+	press("restartAll")
+	want("present", 5, l.story.isPresent)
 }
 
 func commandsOf(actions []pageAction) (commands []string) {

@@ -68,6 +68,17 @@ func (w *World) regainQuorum() (reason string, regain action) {
 	return "", action{}
 }
 
+// regainAll names the servers that are stopped or cut off, and returns the action that brings them back. Both results
+// are zero if there are none.
+func (w *World) regainAll() (reason string, regain action) {
+	away := slices.DeleteFunc(slices.Clone(w.hosts), w.isPresent)
+	if len(away) == 0 {
+		return "", action{}
+	}
+	names := w.names(func(h *host) bool { return !w.isPresent(h) })
+	return "The lesson can go on with " + enumerate(names) + " back.", w.bringBack("Bring back", away)
+}
+
 // quorumText says how many servers are a quorum.
 func (w *World) quorumText(conf *raft.Configuration) string {
 	majority := func(voters []raft.ID) string { return fmt.Sprintf("%d of the %d", len(voters)/2+1, len(voters)) }

@@ -63,7 +63,7 @@ func (w *World) Run(line string) (out string, err error) {
 	}
 	switch {
 	case w.broken != nil:
-		return "", usagef("the simulation has stopped: %s. Go back in time, or start over", w.broken.Text)
+		return "", usageError("The simulation has stopped at this violation. Go back in time, or start over.")
 	case w.inputs == maxInputs:
 		return "", errTooLong
 	}

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
+	"sync"
 
 	"tabraft/raft"
 )
@@ -44,21 +44,24 @@ func (w *World) configure(a args) {
 	}
 }
 
+var playgroundConfig = sync.OnceValue(func() raft.Config {
+	options, _ := parse(resetSettings)
+	return configOf(options).WithDefaults()
+})
+
 // inheritedSettings describes the options that differ from the playground's, because it continues a lesson or a story.
 func (w *World) inheritedSettings() (settings []string) {
-	options, _ := parse(resetSettings)
-	own, cfg := configOf(options), w.cfg
+	own, cfg := playgroundConfig(), w.cfg.WithDefaults()
 	add := func(isInherited bool, format string, args ...any) {
 		if isInherited {
 			settings = append(settings, fmt.Sprintf(format, args...))
 		}
 	}
-	add(cfg.ElectionTimeout != own.ElectionTimeout, "an election timeout of %g s",
-		cmp.Or(cfg.ElectionTimeout, 400*time.Millisecond).Seconds())
-	add(cfg.HeartbeatInterval != own.HeartbeatInterval, "a heartbeat every %g s",
-		cmp.Or(cfg.HeartbeatInterval, 50*time.Millisecond).Seconds())
+	add(cfg.ElectionTimeout != own.ElectionTimeout, "an election timeout of %g s", cfg.ElectionTimeout.Seconds())
+	add(cfg.HeartbeatInterval != own.HeartbeatInterval, "a heartbeat every %g s", cfg.HeartbeatInterval.Seconds())
 	add(cfg.MaxAppendBytes != own.MaxAppendBytes, "several entries in a message")
-	add(cfg.MaxInflightMessages+cfg.MaxSaves+cfg.SnapshotChunkBytes > 0, "a test's limits on messages or saves")
+	add(cfg.MaxInflightMessages != own.MaxInflightMessages || cfg.MaxSaves != own.MaxSaves ||
+		cfg.SnapshotChunkBytes != own.SnapshotChunkBytes, "a test's limits on messages or saves")
 	add(cfg.LeaseReads, "lease reads")
 	add(w.fixedLatency, "constant latencies")
 	add(slices.ContainsFunc(w.hosts, func(h *host) bool { return h.manual }), "disks that do not finish a save")

@@ -34,6 +34,8 @@ func (s *Story) viewOf(moment *Story) view {
 	switch s.lookAhead(a.changedAt) {
 	case needsQuorum:
 		v.stuck, v.step = w.regainQuorum()
+	case needsAll:
+		v.stuck, v.step = w.regainAll()
 	case deadEnd:
 		v.stuck, v.step = goal.deadEndReason(w), startOverAction
 	case onPath:

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp/kb"
@@ -72,6 +73,18 @@ func TestPlayground(t *testing.T) {
 	tb.button("Play").click()
 	tb.find("stage-scene .broken").within(stageTimeout).wantText("Leader Completeness")
 	look(t, tb, "figure8")
+	tb.button("Play").click()
+	tb.find(".said").wantText("The simulation has stopped")
+	tb.button("Previous event").click()
+	waitTrue(t, tb, "the refusal to go with the violation", spreadTimeout,
+		`document.querySelector(".broken").hidden`)
+	var said string
+	tb.eval(`document.querySelector(".said").textContent`, &said)
+	if strings.Contains(said, "simulation has stopped") {
+		t.Errorf("before the violation, the page says %q", said)
+	}
+	tb.button("Next event").click()
+	tb.find("stage-scene .broken").wantText("Leader Completeness")
 
 	tb.find(".tools").button("Share").click()
 	var link string
@@ -116,7 +129,9 @@ func TestPlayground(t *testing.T) {
 func TestLectureOnFigure8(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	tb := startBrowser(t, browserOptions{}).open(startServer(t).url + "learn/#play")
+	url := startServer(t).url
+	tb := startBrowser(t, browserOptions{}).open(url)
+	tb.leaveBy(`document.querySelector("tabraft-welcome a[href$='#play']").click()`)
 	tb.find(".stories summary").click()
 	tb.find(".stories a").having("the decisive moment").click()
 	tb.find(".story").button("Continue in the playground").click()
@@ -131,10 +146,12 @@ func TestLectureOnFigure8(t *testing.T) {
 	tb.chooseFor(1, "Send heartbeats")
 	tb.eval(`document.querySelector("stage-scene").pickMessage()`, nil)
 	tb.press(kb.Escape)
-	tb.find(".inspectors p").wantText("in flight: term=4 prevLogIndex=")
+	tb.find(".inspectors p:has(code)").wantText(" ms: term=4 prevLogIndex=")
+	tb.find(".inspectors .timer").wantText("Next heartbeat in")
+	tb.find("cluster-ring .message .direction").nth(0).wantVisible()
 	tb.eval(`stage.seek(1)`, nil)
-	tb.find(".inspectors p").wantText("not sent yet")
-	tb.find(".inspectors .state-table").wantText("candidate")
+	tb.find(".inspectors p:has(code)").wantText("not sent yet")
+	tb.find(".inspectors .state-table").wantText("It has the votes of S1")
 
 	tb.eval(`stage.seek(Infinity), stage.run("drop\ncut 4\npropose 1 a b c d e f g h i j k l m n o p\nplay 50ms")`, nil)
 	tb.find("cluster-ring .partition[d^=M]").wantCount(1)
@@ -145,4 +162,43 @@ func TestLectureOnFigure8(t *testing.T) {
 		slider.dispatchEvent(new Event("input"));
 	}`, nil)
 	tb.find(`cluster-logs [data-state="behind"]`).wantCount(0)
+}
+
+// A lecturer shows seven servers, a partition and both inspectors on a projector.
+func TestPlaygroundOnAProjector(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	url := startServer(t).url
+	tb := startBrowser(t, browserOptions{}).open(url + "learn/#play=7")
+	stageHas(t, tb, "a leader", stageLeads)
+	tb.press(".")
+	stageHas(t, tb, "a pause", `!stage.playing`)
+	tb.eval(`stage.seek(stage.begin), stage.run("partition 1,2 3,4,5,6,7")`, nil)
+	tb.press("c")
+	stageHas(t, tb, "the write", `s.servers[0].log.length === 3`)
+	tb.eval(`stage.run("play 2ms")`, nil)
+	tb.press("1" + kb.Escape + "m" + kb.Escape)
+	tb.find(".inspectors p:has(code)").wantText("due in")
+	for _, v := range []view{{"720p", 1280, 720, "light", false}, {"hall", 1920, 1080, "light", true}} {
+		tb.view(v.width, v.height, v.scheme)
+		tb.eval(fmt.Sprintf(`document.documentElement.toggleAttribute("data-hall", %v)`, v.hall), nil)
+		wantInside(t, tb, "playground "+v.name, v)
+		waitTrue(t, tb, "each switch to be reachable", spreadTimeout,
+			`[...document.querySelectorAll(".playground :is(input, button)")].filter((e) => e.checkVisibility()).every((e) => {
+				e.scrollIntoView({ block: "center" });
+				const { x, y, width, height } = e.getBoundingClientRect();
+				return e.contains(document.elementFromPoint(x + width / 2, y + height / 2));
+			})`)
+	}
+	tb.find(".tools").button("Switches").click()
+	tb.find(".tools").button("Diagram").click()
+	waitTrue(t, tb, "both parts to fold away", spreadTimeout,
+		`![".playground", ".trace"].some((part) => document.querySelector(part).checkVisibility())`)
+
+	t.Run("the embedded simulator follows its address", func(t *testing.T) {
+		tb.leaveBy(fmt.Sprintf("location.href = %q", url+"embed/#play=3"))
+		stageHas(t, tb, "three servers", `s.servers.length === 3`)
+		tb.eval(`void (location.hash = "play=7")`, nil)
+		stageHas(t, tb, "seven servers", `s.servers.length === 7`)
+	})
 }

@@ -25,7 +25,7 @@ func TestLearnPage(t *testing.T) {
 	stageHas(t, tb, "a first leader", stageLeads)
 	tb.find(".choices").button("The server with the lowest ID").click()
 	stopFirstLeader(t, tb)
-	tb.find(".why").wantText("Not quite")
+	tb.find(".why").wantText("Not quite. You guessed “The server with the lowest ID”")
 	waitInSight(t, tb,
 		"cluster-ring .name, cluster-ring .standing, .said, .tasks .primary, .why, .goals [data-next]")
 	tb.view(windowWidth, windowHeight, "light")

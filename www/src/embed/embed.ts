@@ -4,7 +4,7 @@ import { at } from "../ui/site";
 import { showStartFailure, startPage } from "../simulator/page";
 
 startPage().then(
-  ({ stage }) => {
+  ({ stage, player, hash }) => {
     const whole = document.querySelector<HTMLAnchorElement>(".whole")!;
     whole.addEventListener(
       "pointerdown",
@@ -13,7 +13,13 @@ startPage().then(
           whole.href = at("learn/") + hash;
         }),
     );
-    whole.href = at("learn/") + location.hash;
+    const follow = () => {
+      whole.href = at("learn/") + location.hash;
+      void player.open(location.hash);
+    };
+    whole.href = at("learn/") + hash;
+    addEventListener("hashchange", follow);
+    if (location.hash !== hash) follow();
   },
   (error) => {
     if (origin === "null") document.querySelector(".locked")!.className = "notice";

@@ -4,13 +4,15 @@ import { button, drawOnce, h, say, set } from "../ui/dom";
 import type { Pick } from "../pictures/ring";
 import { serverTable } from "../pictures/state-table";
 import { describeMessage, messageFields } from "../pictures/step-text";
+import type { Flight, Timer } from "../pictures/timeline";
 import type { Player, Scene } from "../simulator/player";
 
 export class Inspectors {
   #table = h("div", { class: "state-table", tabindex: 0, role: "group", "aria-label": "State of the server" });
+  #timer = h("p", { class: "timer" });
   #description = h("span");
   #fields = h("code", { translate: "no" });
-  #serverPart = this.#part("server", this.#table, () => (this.#server = undefined));
+  #serverPart = this.#part("server", h("div", {}, this.#table, this.#timer), () => (this.#server = undefined));
   #messagePart = this.#part(
     "message",
     h("p", {}, this.#description, " ", this.#fields),
@@ -41,7 +43,7 @@ export class Inspectors {
     else this.#sent = events.findIndex((event) => event.kind === "sent" && event.message === what.message);
   }
 
-  #draw({ timeline, moment, from }: Scene): void {
+  #draw({ timeline, moment, at, from }: Scene): void {
     const { playground, servers } = this.player.stage.view;
     if (!playground) this.#server = undefined;
     if (!playground || from <= (this.#sent ?? -1)) this.#sent = undefined; // the history was replaced
@@ -51,11 +53,25 @@ export class Inspectors {
     set(this.#serverPart, "hidden", !server);
     set(this.#messagePart, "hidden", !message);
     set(this.element, "hidden", !server && !message);
-    if (server) drawOnce(this.#table, [index, { ...server, log: [] }], () => [serverTable(timeline, index, server)]);
+    if (server) {
+      const shown = { ...server, log: [], timer: null };
+      drawOnce(this.#table, [index, shown], () => [serverTable(timeline, index, server)]);
+      say(this.#timer, server.up && server.timer ? timerText(server.timer, at) : "");
+    }
     if (message?.kind !== "sent") return;
-    const isSent = moment.place > this.#sent!,
-      state = moment.flights.has(message.message) ? "in flight" : isSent ? "no longer in flight" : "not sent yet";
-    say(this.#description, `${describeMessage(timeline, message)}, ${state}:`);
+    const flight = moment.flights.get(message.message),
+      past = moment.place > this.#sent! ? "no longer in flight" : "not sent yet";
+    say(this.#description, `${describeMessage(timeline, message)}, ${flight ? flightText(flight, at) : past}:`);
     say(this.#fields, messageFields(message));
   }
+}
+
+function timerText({ kind, from, to }: Timer, at: number): string {
+  const left = `${Math.round(Math.max(0, to - at))} ms`;
+  return kind === "heartbeat" ? `Next heartbeat in ${left}` : `Times out in ${left} of ${Math.round(to - from)}`;
+}
+
+function flightText(flight: Flight, at: number): string {
+  const ms = (duration: number) => `${Math.max(0, duration).toFixed(1)} ms`;
+  return `sent ${ms(at - flight.at)} ago, due in ${ms((flight.due ?? at) - at)}`;
 }

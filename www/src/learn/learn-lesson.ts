@@ -290,14 +290,19 @@ export class LearnLesson extends HTMLElement {
     });
     const news = revealed && this.#explanation.hidden;
     this.#explanation.hidden = !revealed;
-    const verdict = this.#guess === undefined ? "" : this.#guess === question.right ? "Correct. " : "Not quite. ";
-    if (revealed) say(this.#verdict, verdict);
+    if (revealed) say(this.#verdict, verdictOn(this.#guess, question));
     drawOnce(this.#why, this.#view.why, () => withStoryLink(this.#view.why));
     if (!news) return;
     this.#explanation.replaceChildren(this.#verdict, this.#why);
     // On a small screen the question has a scrollbar, which can hide the explanation.
     if (this.#reached > 0) this.#explanation.scrollIntoView({ block: "nearest" });
   }
+}
+
+/** A wrong guess is quoted, because a phone shows only the right choice above the verdict. */
+function verdictOn(guess: number | undefined, { choices, right }: Lesson["question"]): string {
+  if (guess === undefined) return "";
+  return guess === right ? "Correct. " : `Not quite. You guessed “${choices[guess]}”. `;
 }
 
 /** Returns a text in which words such as "story prevote" are a link to that scenario. */

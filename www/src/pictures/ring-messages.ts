@@ -1,5 +1,6 @@
 // Messages that travel across the ring. The shape shows the kind: a heartbeat is a dot, entries are blocks in the
 // colors of their terms, "?" asks for a vote and "✓" grants it. Replies are hollow. A lost message ends in a cross.
+// While the ring has the attribute data-paused, an arrowhead shows each message's direction.
 
 import { onKey, say, set, svg } from "../ui/dom";
 import { clamp, way, type Geometry, type Point } from "./ring-geometry";
@@ -14,6 +15,8 @@ const defaultLatency = 10;
 const phone = matchMedia("(max-width: 60rem)");
 /** The largest number of entries that are drawn for one message. */
 const maxEntryBlocks = 4;
+/** The share of its way that a message gets from a server that is cut off. So its cross is not beside a healthy one. */
+const cutOffReach = 0.3;
 
 export class RingMessages {
   readonly layer = svg("g", { class: "messages" });
@@ -36,14 +39,16 @@ export class RingMessages {
       seen.add(flight.message);
       const element = this.#drawn.get(flight.message) ?? this.#create(flight, size);
       const path = way(from, to, geometry.radius + size, size * 0.8);
-      const { x, y } = between(path.from, path.to, now === null ? 0.5 : fractionTraveled(flight, now));
+      const reach = moment.servers[flight.from]?.cut && !moment.servers[flight.to]?.cut ? cutOffReach : 1;
+      const { x, y } = between(path.from, path.to, reach * (now === null ? 0.5 : fractionTraveled(flight, now)));
       this.#positions.set(flight.message, { x, y });
       set(element, "transform", `translate(${x.toFixed(1)} ${y.toFixed(1)})`);
       set(element, "data-lost", lost);
       set(element, "data-picked", flight.message === picked);
-      const target = element.firstElementChild!;
-      set(target, "r", grip);
-      if (isResized) element.replaceChildren(target, ...messageShapes(flight, size, isHeartbeat(flight)));
+      const [target, arrow] = element.children;
+      set(target!, "r", grip);
+      set(arrow!, "d", arrowhead(from, to, size, isHeartbeat(flight)));
+      if (isResized) element.replaceChildren(target!, arrow!, ...messageShapes(flight, size, isHeartbeat(flight)));
     };
     for (const flight of moment.flights.values()) show(flight, at, false);
     for (const { flight, at: end } of moment.lost)
@@ -73,6 +78,7 @@ export class RingMessages {
         "aria-label": `${kindOf(flight)}, ${hasTerm(flight) ? `term ${flight.term}, ` : ""}in flight`,
       },
       svg("circle", { class: "grip" }),
+      svg("path", { class: "direction" }),
       ...messageShapes(flight, size, heartbeat),
     );
     const clicked = () => this.clicked(flight.message);
@@ -124,6 +130,16 @@ function shape(flight: Flight, size: number, heartbeat: boolean): SVGElement[] {
   sign.style.fontSize = `${(size * 1.35).toFixed(1)}px`;
   say(sign, signOf(flight));
   return [svg("circle", { class: "body", r: size }), sign];
+}
+
+/** Returns the path of an arrowhead just ahead of a message. */
+function arrowhead(from: Point, to: Point, size: number, heartbeat: boolean): string {
+  const angle = Math.atan2(to.y - from.y, to.x - from.x),
+    base = size * (heartbeat ? 0.7 : 1.3);
+  const corner = (ahead: number, aside: number) =>
+    `${(ahead * Math.cos(angle) - aside * Math.sin(angle)).toFixed(1)} ` +
+    `${(ahead * Math.sin(angle) + aside * Math.cos(angle)).toFixed(1)}`;
+  return `M${corner(base, size * 0.35)}L${corner(base + size * 0.6, 0)}L${corner(base, -size * 0.35)}Z`;
 }
 
 function signOf(flight: Flight): string {

@@ -55,7 +55,10 @@ export function stateTable(timeline: Timeline, place: number, { columns, index, 
   );
 }
 
-/** Returns the rest of one server's state of Figure 2: its row without the log and, on a leader, its followers. */
+/**
+ * Returns the rest of one server's state of Figure 2: its row without the log and, on a leader, its followers. On a
+ * candidate it has the votes instead.
+ */
 export function serverTable(timeline: Timeline, index: number, now: ServerNow): HTMLElement {
   const cells = (values: readonly (number | string)[]) => values.map((value) => h("td", {}, String(value)));
   const table = (headings: readonly string[], ...rows: [string, HTMLElement[]][]) =>
@@ -65,28 +68,31 @@ export function serverTable(timeline: Timeline, index: number, now: ServerNow): 
       h("thead", {}, h("tr", {}, h("td"), ...headings.map((text) => heading(text)))),
       h("tbody", {}, ...rows.map(([name, row]) => h("tr", {}, h("th", { scope: "row" }, name), ...row))),
     );
-  const { up, commitIndex, lastApplied, timer, progress = [] } = now,
+  const { up, role, commitIndex, lastApplied, votes, progress = [] } = now,
     name = (server: number) => timeline.servers[server]!.name;
-  const timeout = timer?.kind === "election" ? `${Math.round(timer.to - timer.from)} ms` : "–";
+  const volatile = cells(up ? [commitIndex, lastApplied] : ["–", "–"]);
   const own = table(
-    ["role", "term", "vote", "commitIndex", "lastApplied", "timeout"],
-    [name(index), [...stateCells(timeline, now), ...cells(up ? [commitIndex, lastApplied, timeout] : ["–", "–", "–"])]],
+    ["role", "term", "vote", "commitIndex", "lastApplied"],
+    [name(index), [...stateCells(timeline, now, "stopped", "cut off"), ...volatile]],
   );
   const followers = table(
     progress.map(({ server }) => name(server)),
     ["nextIndex", cells(progress.map(({ nextIndex }) => nextIndex))],
     ["matchIndex", cells(progress.map(({ matchIndex }) => matchIndex))],
   );
-  return h("div", {}, own, progress.length > 0 ? followers : "");
+  const voters = h("p", {}, `It has the votes of ${votes.map(name).join(", ")}.`);
+  return h("div", {}, own, progress.length > 0 ? followers : "", up && role === "candidate" ? voters : "");
 }
 
 function heading(text: string, kind: string | false = false): HTMLElement {
   return h("th", { scope: "col", class: kind }, text);
 }
 
-function stateCells({ servers }: Timeline, { up, cut, role, term, votedFor }: ServerNow): HTMLElement[] {
+/** By default, a server that is down or cut off is described in the words of the lab's tests. */
+function stateCells({ servers }: Timeline, now: ServerNow, down = "crashed", cutOff = "disconnected"): HTMLElement[] {
+  const { up, cut, role, term, votedFor } = now;
   return [
-    h("td", { "data-role": role }, up ? role : "crashed", cut ? h("small", {}, "disconnected") : ""),
+    h("td", { "data-role": role }, up ? role : down, cut ? h("small", {}, cutOff) : ""),
     h("td", {}, String(term)),
     h("td", {}, votedFor === null ? "–" : (servers[votedFor]?.name ?? "?")),
   ];

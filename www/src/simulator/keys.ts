@@ -2,8 +2,10 @@
 
 import { button, dialog, h, showOnce } from "../ui/dom";
 import { onShortcut, shortcutSwitch } from "../ui/shortcuts";
+import type { Player } from "./player";
 import type { StageControls } from "./stage-controls";
 import type { StageScene } from "./stage-scene";
+import type { KeyMove } from "./view";
 
 interface Key {
   keys: string[];
@@ -28,13 +30,35 @@ const legend = [
   ["line in the diagram", "a server: thick if it leads, dashed if it is cut off, absent if it is stopped"],
 ];
 
+/** The playground's further keys. They are RaftScope's, which many lecturers know. */
+const playgroundKeys: [key: string, move: KeyMove, does: string][] = [
+  ["c", "write", "write to the leader"],
+  ["r", "restartLeader", "restart the leader"],
+  ["b", "restartAll", "restart all stopped servers"],
+  ["t", "timeOutOne", "one server times out now"],
+  ["a", "timeOutTwo", "two time out at once"],
+  ["f", "fork", "after a rewind, forget the later moves"],
+];
+
+function playgroundKeysOf(player: Player): Key[] {
+  const moves = player.stage.view.playground?.keyMoves;
+  if (!moves) return [];
+  return playgroundKeys.map(([key, move, does]) => ({
+    keys: [key],
+    shown: key.toUpperCase(),
+    does,
+    run: () => void player.run(moves[move] ?? ""),
+  }));
+}
+
 /**
  * Installs the shortcuts, which are inactive while a form field has the focus. The returned function opens the help
  * dialog.
  */
-export function listenToKeys(scene: StageScene, controls: StageControls): { help: () => void } {
-  const keys: Key[] = [
-    { keys: [" "], shown: "Space", does: "play or pause", run: () => controls.toggle() },
+export function listenToKeys(player: Player, scene: StageScene, controls: StageControls): { help: () => void } {
+  const keys = (): Key[] => [
+    // A presenter's remote control sends a period.
+    { keys: [" ", "."], shown: "Space", does: "play or pause", run: () => controls.toggle() },
     { keys: ["ArrowRight"], shown: "→", does: "next event", run: () => controls.step(1) },
     { keys: ["ArrowLeft"], shown: "←", does: "previous event", run: () => controls.step(-1) },
     { keys: ["Home"], shown: "Home", does: "to the beginning", run: () => controls.jump("begin") },
@@ -49,6 +73,7 @@ export function listenToKeys(scene: StageScene, controls: StageControls): { help
     })),
     { keys: ["m"], shown: "M", does: "actions for the next message", run: () => scene.pickMessage() },
     { keys: ["o"], shown: "O", does: "back to the earlier attempt", run: () => controls.otherBranch() },
+    ...playgroundKeysOf(player),
     { keys: ["?"], shown: "?", does: "this list", run: () => help() },
     // <tabraft-header> handles this key.
     ...(document.querySelector("tabraft-header")
@@ -71,7 +96,11 @@ export function listenToKeys(scene: StageScene, controls: StageControls): { help
           "section",
           {},
           h("h2", {}, "Keys"),
-          table(keys.filter((key) => key.shown !== "").map((key) => [h("kbd", {}, key.shown), key.does])),
+          table(
+            keys()
+              .filter((key) => key.shown !== "")
+              .map((key) => [h("kbd", {}, key.shown), key.does]),
+          ),
           h("p", {}, "In the diagram, ↑ and ↓ go from step to step. It omits heartbeats that change nothing."),
           shortcutSwitch(),
         ),
@@ -89,7 +118,7 @@ export function listenToKeys(scene: StageScene, controls: StageControls): { help
       (event.key === " " && target.matches("button, summary, input[type=checkbox]"))
     )
       return;
-    const key = keys.find((candidate) => candidate.keys.includes(event.key));
+    const key = keys().find((candidate) => candidate.keys.includes(event.key));
     if (!key) return;
     event.preventDefault();
     key.run();

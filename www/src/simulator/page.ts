@@ -55,7 +55,7 @@ export async function startPage(kept?: (lesson: number) => string | undefined): 
   const { hash } = location,
     opened = await player.open(hash, kept);
   document.addEventListener("visibilitychange", () => player.saveWhileHidden());
-  return { stage, player, opened, hash, ...listenToKeys(scene, controls) };
+  return { stage, player, opened, hash, ...listenToKeys(player, scene, controls) };
 }
 
 /** Shows why the simulator could not start. */

@@ -98,8 +98,9 @@ export class Player {
     rememberInTab(sessionKey, JSON.stringify(session));
   }
 
-  /** Starts playback. If the lesson is waiting for an action, it shows a message that names the action instead. */
+  /** Starts playback. If the lesson is waiting for an action, or the run has ended in a violation, it says so instead. */
   go(): void {
+    if (this.stage.moment().broken) return void this.run("play 1ms"); // the simulator explains its refusal
     this.stage.play();
     if (this.stage.playing) return;
     this.trouble = this.stage.view.stands;

@@ -6,7 +6,7 @@ import type { Timeline } from "../pictures/timeline";
 import type { Player, Scene } from "./player";
 
 /** Virtual time divided by real time. */
-const speeds = [0.01, 0.05, 0.1, 0.2, 1];
+const speeds = [0.001, 0.004, 0.01, 0.05, 0.1, 0.2, 1];
 
 export class StageControls extends HTMLElement {
   #player!: Player;

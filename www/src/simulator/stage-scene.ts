@@ -102,6 +102,7 @@ export class StageScene extends HTMLElement {
       const shown = lessonNumber === clientsLesson ? withValue(present, i, now) : { ...server, side };
       return this.#isRingSmall ? { ...shown, standing: [] } : shown;
     });
+    set(this.#ring, "data-paused", !scene.playing);
     this.#ring.draw(servers, scene.moment, scene.moving, this.#picked);
     const logs = `${scene.moment.place} ${present.length} ${view.playground !== undefined}`;
     if (!this.#logs.hidden && (logs !== this.#drawnLogs || scene.from < Infinity))
@@ -137,6 +138,7 @@ export class StageScene extends HTMLElement {
   #narrate({ timeline, moment, playing, from }: Scene): void {
     const { place, broken } = moment;
     const news = broken !== null && this.#violation.hidden;
+    if (broken === null && !this.#violation.hidden) this.#endError(); // the refusal to go on no longer applies
     this.#violation.hidden = broken === null;
     if (broken) say(this.#violationText, `Violated: ${broken.rule}. ${broken.text.replace(/\.$/, "")}.`);
     if (news) this.#violation.scrollIntoView({ block: "nearest" });

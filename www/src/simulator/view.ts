@@ -22,6 +22,8 @@ export interface Switch {
   on: boolean;
 }
 
+export type KeyMove = "write" | "restartLeader" | "restartAll" | "timeOutOne" | "timeOutTwo" | "fork";
+
 /** What only the playground offers. */
 export interface Playground {
   extensions: Switch[];
@@ -29,6 +31,8 @@ export interface Playground {
   serverMoves: Action[][];
   /** A move that is impossible at this moment has no command. */
   clusterMoves: Action[];
+  /** The commands of the moves that have a key, if they are possible at this moment. */
+  keyMoves: Partial<Record<KeyMove, string>>;
   /** For each server, the index of the first server that it reaches. */
   sides: number[];
   /** The settings that came with a lesson or a story, in words, and the command that resets them. */

@@ -90,3 +90,22 @@ test("a reload shows the same moment of the same history, with its notes and goa
     assert.deepEqual(shown(player.stage), before, name);
   }
 });
+
+test("the pointer slows time down only while a message is in flight", async (t) => {
+  let frame: FrameRequestCallback = () => {};
+  t.mock.method(globalThis, "requestAnimationFrame", (next: FrameRequestCallback) => ((frame = next), 1));
+  t.mock.method(performance, "now", () => 0);
+  const { stage } = await openPage("#play=3");
+  const timeOfOneFrame = async () => {
+    stage.pause();
+    stage.play();
+    const before = stage.now().at;
+    await (frame(20) as unknown as Promise<void>);
+    return Number((stage.now().at - before).toFixed(2));
+  };
+  stage.slowMessages();
+  await stage.run("drop");
+  assert.equal(await timeOfOneFrame(), 1);
+  await stage.run("tick 1");
+  assert.equal(await timeOfOneFrame(), 0.08);
+});
