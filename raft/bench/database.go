@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"runtime"
-	"slices"
 	"strings"
 
 	"tabraft/raft/bench/load/replica"
@@ -40,7 +39,7 @@ func benchDatabase(s *session) error {
 	rows := [][]string{{"median (range)", ours.name, theirServer.name}}
 	for i, of := range rates {
 		s.speeds = append(s.speeds, speed{name: cases[i].name, rival: theirServer.name, ours: of[0], theirs: of[1]})
-		rows = append(rows, cases[i].row(of))
+		rows = append(rows, row(cases[i].name, of, false))
 	}
 	table("The same with the state in bbolt, and one transaction per batch.", rows)
 	if runtime.GOOS != "linux" {
@@ -57,14 +56,10 @@ func (s *session) measureRestarts(program string) error {
 	rows := [][]string{{"overwritten", "read", "of the state"}}
 	for i := 1; i <= restarts && c.err == nil; i++ {
 		c.leader.request(replica.Request{Op: replica.Fill, Keys: largeValues / restarts, Bytes: largeValue})
-		at := slices.IndexFunc(c.servers, func(p *process) bool { return p != c.leader })
-		old, probe := c.servers[at], replica.Request{Op: replica.Fill, Keys: 1, Bytes: largeValue}
+		old, probe := c.follower(), replica.Request{Op: replica.Fill, Keys: 1, Bytes: largeValue}
 		old.request(probe) // it has caught up
-		old.cmd.Process.Kill()
-		old.cmd.Wait()
-		c.servers = slices.Delete(c.servers, at, at+1)
+		c.kill(old)
 		p := c.launch(old.config.ID)
-		p.request(replica.Request{Op: replica.Start, Config: p.config})
 		p.request(probe)
 		read, err := bytesRead(p.cmd.Process.Pid)
 		c.fail(err)

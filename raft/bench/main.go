@@ -4,8 +4,8 @@
 // Each contender is a program in its own folder here. Rivals have their own modules, so the tabraft module depends on
 // none of them. The programs are built and started once. Then they take turns, round by round, for a fraction of a
 // second each. So background load on the machine affects all of them alike. Package load describes what is measured and
-// checked. The parts "commits", "loopback" and "distant" run each server in its own process: see server.go. The part
-// "database" does the same with the state on disk. With -base, builds of other commits take turns, too: see base.go.
+// checked. All parts but "core" and "node" run each server in its own process: see server.go. The part "database" has
+// the state on disk. With -base, builds of other commits take turns, too: see base.go.
 package main
 
 import (
@@ -36,7 +36,9 @@ var parts = []part{
 	{"core", benchCore},
 	{"node", benchNode},
 	{"commits", benchCommits},
-	{"loopback", benchLoopback},
+	{"reads", benchReads},
+	{"bulk", benchBulk},
+	{"recovery", benchRecovery},
 	{"distant", benchDistant},
 	{"database", benchDatabase},
 }
@@ -44,9 +46,9 @@ var parts = []part{
 func main() {
 	var o options
 	var only, bases string
-	flag.BoolVar(&o.short, "short", false, "a rough run of about a minute")
+	flag.BoolVar(&o.short, "short", false, "a rough run of a few minutes")
 	flag.StringVar(&only, "only", "",
-		"only these parts, separated by commas: core, node, commits, loopback, distant, database")
+		"only these parts, separated by commas: core, node, commits, reads, bulk, recovery, distant, database")
 	flag.StringVar(&bases, "base", "", "also measure tabraft as of these `commits`, separated by commas")
 	flag.StringVar(&o.cpuprofile, "cpuprofile", "",
 		"also write CPU profiles of our part: `prefix` is continued with the case and .prof")

@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"tabraft/raft/bench/load/replica"
@@ -64,23 +65,30 @@ func (s *session) startCluster(program string, set setting) *processCluster {
 		c.addProxies()
 	}
 	for id := 1; id <= 3; id++ {
-		p := c.launch(id)
-		p.request(replica.Request{Op: replica.Start, Config: p.config})
+		c.launch(id)
 	}
-	for end := time.Now().Add(time.Minute); c.leader == nil && c.err == nil; time.Sleep(20 * time.Millisecond) {
+	c.awaitLeader()
+	return c
+}
+
+// awaitLeader waits until one of the running servers leads.
+func (c *processCluster) awaitLeader() {
+	c.leader = c.servers[0]
+	for end := time.Now().Add(time.Minute); c.err == nil; time.Sleep(time.Millisecond) {
 		for _, p := range c.servers {
 			if p.request(replica.Request{Op: replica.Status}).Leads {
 				c.leader = p
+				return
 			}
 		}
 		if time.Now().After(end) {
 			c.fail(errors.New("there is no leader"))
 		}
 	}
-	if c.leader == nil {
-		c.leader = c.servers[0]
-	}
-	return c
+}
+
+func (c *processCluster) follower() *process {
+	return c.servers[slices.IndexFunc(c.servers, func(p *process) bool { return p != c.leader })]
 }
 
 func (c *processCluster) fail(err error) {
@@ -112,7 +120,7 @@ func (c *processCluster) addProxies() {
 	}
 }
 
-// launch starts a process, whose server waits for replica.Start.
+// launch starts a server's process.
 func (c *processCluster) launch(id int) *process {
 	p := &process{cluster: c, cmd: exec.Command(c.program), config: replica.Config{
 		ID: id, Servers: c.addresses, Listen: c.behind[id],
@@ -129,7 +137,17 @@ func (c *processCluster) launch(id int) *process {
 	}
 	p.in, p.out = json.NewEncoder(in), json.NewDecoder(out)
 	c.servers = append(c.servers, p)
+	p.request(replica.Request{Op: replica.Start, Config: p.config})
 	return p
+}
+
+// kill ends a server's process as kill -9 does.
+func (c *processCluster) kill(p *process) {
+	if p.cmd.Process != nil {
+		p.cmd.Process.Kill()
+		p.cmd.Wait()
+	}
+	c.servers = slices.DeleteFunc(c.servers, func(other *process) bool { return other == p })
 }
 
 func (p *process) request(req replica.Request) (res replica.Result) {
@@ -151,22 +169,33 @@ func (p *process) request(req replica.Request) (res replica.Result) {
 	return res
 }
 
-// settle waits until all servers have the leader's state.
+// settle waits until all servers have the leader's state, and none is writing a snapshot.
 func (c *processCluster) settle() {
 	state := c.leader.request(replica.Request{Op: replica.Status})
 	await := replica.Request{Op: replica.Await, Bytes: state.Bytes, Sum: state.Sum}
 	for _, p := range c.servers {
 		p.request(await)
 	}
+	for c.err == nil && c.writesSnapshot() {
+		time.Sleep(time.Millisecond)
+	}
+}
+
+// unfinishedSnapshots matches the files of tabraft and of hashicorp/raft in a cluster's directory.
+var unfinishedSnapshots = []string{"*/partial-snapshot-*", "*/snapshots/*.tmp"}
+
+func (c *processCluster) writesSnapshot() bool {
+	return slices.ContainsFunc(unfinishedSnapshots, func(pattern string) bool {
+		files, err := filepath.Glob(filepath.Join(c.dir, pattern))
+		c.fail(err)
+		return len(files) > 0
+	})
 }
 
 // close ends the processes, removes their files, and returns the first error.
 func (c *processCluster) close() error {
-	for _, p := range c.servers {
-		if p.cmd.Process != nil {
-			p.cmd.Process.Kill()
-			p.cmd.Wait()
-		}
+	for len(c.servers) > 0 {
+		c.kill(c.servers[0])
 	}
 	for _, proxy := range c.proxies {
 		proxy.Close()

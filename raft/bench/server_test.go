@@ -43,3 +43,20 @@ func TestDistantReadTakesAtLeastARoundTrip(t *testing.T) {
 		t.Errorf("%+v", res)
 	}
 }
+
+func TestClusterRecoversFromEachKill(t *testing.T) {
+	s, err := newSession(options{})
+	must.Succeed(t, err)
+	defer s.close()
+	program, err := s.build(ourServer)
+	must.Succeed(t, err)
+	c := s.startCluster(program, setting{})
+	first := c.leader
+	measureRecovery(c, 200)
+	state := c.leader.request(replica.Request{Op: replica.Status})
+	isReplaced := c.leader != first
+	must.Succeed(t, c.close())
+	if want := int64(199*bulkValue + smallValue); !isReplaced || state.Bytes != want {
+		t.Errorf("the leader was replaced: %v. The state has %d bytes, want %d", isReplaced, state.Bytes, want)
+	}
+}

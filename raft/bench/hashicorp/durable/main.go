@@ -60,7 +60,8 @@ func open(cfg replica.Config, state *replica.State) (replica.Server, error) {
 	for i, address := range cfg.Servers {
 		members.Servers = append(members.Servers, raft.Server{ID: serverID(i + 1), Address: raft.ServerAddress(address)})
 	}
-	if err := raft.BootstrapCluster(settings, cache, log, snapshots, transport, members); err != nil {
+	err = raft.BootstrapCluster(settings, cache, log, snapshots, transport, members)
+	if err != nil && !errors.Is(err, raft.ErrCantBootstrap) { // as after a restart
 		return nil, err
 	}
 	var fsm raft.BatchingFSM = machine{state}
@@ -72,27 +73,20 @@ func open(cfg replica.Config, state *replica.State) (replica.Server, error) {
 		fsm = databaseMachine{db}
 	}
 	r, err := raft.NewRaft(settings, fsm, cache, log, snapshots, transport)
-	return contender{r, cfg.Listen != ""}, err
+	return contender{r}, err
 }
 
 func serverID(id int) raft.ServerID { return raft.ServerID(fmt.Sprint(id)) }
 
-type contender struct {
-	raft      *raft.Raft
-	isDistant bool
-}
+type contender struct{ raft *raft.Raft }
 
 func (c contender) Propose(command []byte) error { return c.raft.Apply(command, 0).Error() }
 func (c contender) Leads() bool                  { return c.raft.State() == raft.Leader }
 
-// Read uses VerifyLeader on loopback, where that is the faster way. Over a distance it uses Barrier, which goes through
-// the log. VerifyLeader then returns in less than a round trip, so it must count heartbeats from before the call.
-func (c contender) Read() error {
-	if c.isDistant {
-		return c.raft.Barrier(0).Error()
-	}
-	return c.raft.VerifyLeader().Error()
-}
+// Read is weaker than tabraft's. VerifyLeader counts heartbeats from before the call, so over a distance it returns in
+// less than a round trip, and it does not wait for the state machine. Barrier goes through the log.
+func (c contender) Read() error    { return c.raft.VerifyLeader().Error() }
+func (c contender) Barrier() error { return c.raft.Barrier(0).Error() }
 
 // streamLayer is a raft.StreamLayer with mutual TLS.
 type streamLayer struct {

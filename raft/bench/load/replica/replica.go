@@ -30,6 +30,9 @@ type Server interface {
 	Leads() bool
 }
 
+// Barrierer is a Server whose Read is weaker than a linearizable read. Barrier is its linearizable one.
+type Barrierer interface{ Barrier() error }
+
 // Config configures a server. ID is the 1-based position of the server's address in Servers.
 type Config struct {
 	ID                    int
@@ -47,8 +50,9 @@ type Op string
 const (
 	Start  Op = "start"  // start the server of Config
 	Status Op = "status" // only report the server's state
-	Load   Op = "load"   // Clients propose commands with values of Bytes for Millis
+	Load   Op = "load"   // Clients propose commands with values of Bytes for Millis, or until Calls are made
 	Read   Op = "read"   // Clients read for Millis
+	Strict Op = "strict" // the same, by Barrier if the server has that
 	Fill   Op = "fill"   // set the first Keys keys to values of Bytes
 	Await  Op = "await"  // wait until the state's size is Bytes and its checksum is Sum
 )
@@ -58,6 +62,7 @@ type Request struct {
 	Op              Op
 	Config          Config
 	Clients, Millis int
+	Calls           int64
 	// Pause is the longest random pause of a client before each call.
 	Pause time.Duration
 	Keys  int
@@ -126,8 +131,12 @@ func (p *program) run(req Request, res *Result) (err error) {
 		value := make([]byte, req.Bytes)
 		rand.Read(value)
 		err = runClients(req, res, func(n int64) error { return p.server.Propose(numberedCommand(n, value)) })
-	case Read:
-		err = runClients(req, res, func(int64) error { return p.server.Read() })
+	case Read, Strict:
+		read := p.server.Read
+		if b, ok := p.server.(Barrierer); ok && req.Op == Strict {
+			read = b.Barrier
+		}
+		err = runClients(req, res, func(int64) error { return read() })
 	case Fill:
 		err = p.fill(req.Keys, req.Bytes)
 	case Await:
@@ -147,7 +156,7 @@ func numberedCommand(n int64, value []byte) []byte {
 	return command
 }
 
-// runClients makes numbered calls from concurrent clients, until the time of the request is over.
+// runClients makes numbered calls from concurrent clients, until the request's time or number of calls is reached.
 func runClients(req Request, res *Result, call func(n int64) error) error {
 	var calls atomic.Int64
 	var all sync.WaitGroup
@@ -155,8 +164,11 @@ func runClients(req Request, res *Result, call func(n int64) error) error {
 	end := time.Now().Add(time.Duration(req.Millis) * time.Millisecond)
 	for i := range req.Clients {
 		all.Go(func() {
-			for errs[i] == nil && time.Now().Before(end) {
+			for errs[i] == nil && (req.Calls > 0 || time.Now().Before(end)) {
 				n := calls.Add(1) - 1
+				if req.Calls > 0 && n >= req.Calls {
+					return
+				}
 				if req.Pause == 0 {
 					errs[i] = call(n)
 					continue
@@ -169,7 +181,7 @@ func runClients(req Request, res *Result, call func(n int64) error) error {
 		})
 	}
 	all.Wait()
-	res.Calls = calls.Load()
+	res.Calls = cmp.Or(req.Calls, calls.Load())
 	if sorted := slices.Sorted(slices.Values(slices.Concat(durations...))); len(sorted) > 0 {
 		res.Median = sorted[len(sorted)/2]
 	}
