@@ -21,6 +21,9 @@ type model struct {
 	// If sync is set, saves take no time. If lazy is set, calling Ready is a separate input, because a driver may call
 	// Ready late. If stale is set, requests from a term before the receiver's are delivered instead of dropped.
 	sync, lazy, stale bool
+	// If fast is set, the cores are told that the network is fast. A narrow round chooses followers by ID, so such a
+	// model must be distinct.
+	fast bool
 	// If learners is set, every server that is no voter is a learner, also at the start.
 	learners bool
 	// tails has an uncommitted entry for each initial log.

@@ -174,6 +174,8 @@ func (x *explorer) note(old, s *modelServer, in input, o *outcome) {
 	meet("compactions", in.kind() == inCompact)
 	meet("installed", in.kind() == inDeliver && c.SnapshotIndex() > was.SnapshotIndex())
 	meet("reads", len(o.reads) > 0)
+	meet("narrow rounds", len(o.reads) > 0 && was.reads.narrow)
+	meet("rounds after narrow ones", was.reads.narrow && was.reads.open && c.reads.round > was.reads.round)
 	meet("reads of an earlier round", len(o.reads) > 0 && len(c.reads.asked) > 0 && len(was.reads.waiting) == 0)
 	for _, number := range o.out {
 		m := &x.messages[number].Message
@@ -283,6 +285,9 @@ func (x *explorer) start(s *modelServer) {
 	c, err := New(cfg, st, 0)
 	if err != nil {
 		panic(&InvariantError{err.Error()})
+	}
+	if x.fast {
+		c.SetBroadcastTime(fastNetwork / 2)
 	}
 	s.core, s.machine = c, nil
 	if s.suspect {

@@ -31,7 +31,7 @@ var modelFields = map[reflect.Type]string{
 		"heartbeatAt round snapshot offset received resent",
 	reflect.TypeFor[window]():          "inflight bytes extra fastest", // the last two stay 0 in the models
 	reflect.TypeFor[sent]():            "last bytes at",                // at is 0, like every clock of the models
-	reflect.TypeFor[reads]():           "round open began asked waiting leaseUntil handedOver",
+	reflect.TypeFor[reads]():           "round open narrow began asked waiting leaseUntil handedOver",
 	reflect.TypeFor[readRequest]():     "from ticket round index",
 	reflect.TypeFor[transfer]():        "target deadline",
 	reflect.TypeFor[configurationAt](): "index Configuration",

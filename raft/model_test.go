@@ -117,6 +117,8 @@ var smallModels = []*model{
 		covers: "takeovers,elections,commits"},
 	{name: "read", cfg: plainRaft, voters: 3, maxTerm: 3, elected: true, sync: true,
 		limits: limits{inTimeout: 1, inRead: 1}, covers: "reads,elections,commits"},
+	{name: "narrow rounds", cfg: plainRaft, voters: 3, maxTerm: 3, elected: true, sync: true, fast: true, distinct: true,
+		limits: limits{inTimeout: 1, inRead: 1, inOverlap: unlimited}, covers: "narrow rounds,rounds after narrow ones,elections,commits"},
 	{name: "overlapping reads", cfg: plainRaft, voters: 2, maxTerm: 3, elected: true, sync: true,
 		limits: limits{inTimeout: 1, inPropose: 1, inRead: 2, inOverlap: unlimited}, covers: "reads of an earlier round,elections,commits"},
 }
@@ -193,7 +195,7 @@ func (x *explorer) bounds() string {
 			b = append(b, fmt.Sprintf("%d %s", most, name))
 		}
 	}
-	for what, on := range map[string]bool{"saves at once": x.sync, "Ready on its own": x.lazy, "stale requests": x.stale, "names distinct": x.distinct} {
+	for what, on := range map[string]bool{"saves at once": x.sync, "Ready on its own": x.lazy, "stale requests": x.stale, "names distinct": x.distinct, "fast network": x.fast} {
 		if on {
 			b = append(b, what)
 		}

@@ -1,6 +1,9 @@
 package raft
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // read.go: linearizable reads by ReadIndex (section 8 of the paper; dissertation, 6.4). A read is linearizable if it
 // sees everything that was committed before the request. So the leader must know what is committed, and that it is
@@ -11,6 +14,9 @@ import "time"
 // A read must not use a round that began before it, because another server may have been elected since. It need not
 // wait for that round's end either: rounds overlap on a slow network, so that a read takes one round trip. An answer to
 // a round also counts for all earlier ones, because it was sent after each of them began.
+//
+// On a fast network a read costs mostly CPU time, so a narrow round asks only a quorum. If one of its followers is
+// silent, a round for all follows. The clock only decides who is asked, and never what counts as an answer.
 //
 // With Config.LeaseReads, the leader often needs no round. Servers that heard from a leader ignore candidates for an
 // ElectionTimeout. So if a quorum followed the leader at some time, no other server leads for that long. Only lease
@@ -32,10 +38,14 @@ const (
 	roundsPerTrip   = 16
 )
 
+// fastNetwork is the broadcast time below which rounds may be narrow.
+const fastNetwork = minRoundSpacing / 2
+
 // reads is a leader's state for ReadIndex: the latest round of heartbeats, the waiting requests and the lease.
 type reads struct {
 	round   uint64 // number of the latest round; restarts at 1 for each new leader
 	open    bool   // no quorum has answered the round yet
+	narrow  bool   // the round has asked only a quorum
 	began   time.Duration
 	asked   []readRequest // reads that wait for an open round, oldest first
 	waiting []readRequest // reads for the next round
@@ -106,11 +116,16 @@ func (c *Core) hasServableReads() bool {
 	return len(c.reads.waiting) > 0 && c.commitIndex >= c.termStart
 }
 
-// overlapDeadline returns when the waiting reads get a round although the last one is still open, or never. Rounds do
-// not overlap with leases, because only the end of the latest round renews the lease.
+// needsRound reports whether reads wait for a new round, or may need one because theirs is narrow.
+func (c *Core) needsRound() bool {
+	return c.hasServableReads() || c.reads.open && c.reads.narrow
+}
+
+// overlapDeadline returns when the next round begins although the last one is still open, or never. Rounds do not
+// overlap with leases, because only the end of the latest round renews the lease.
 func (c *Core) overlapDeadline() time.Duration {
 	r := &c.reads
-	if !r.open || !c.hasServableReads() || c.cfg.LeaseReads || len(r.asked) >= maxReads {
+	if !r.open || !c.needsRound() || c.cfg.LeaseReads || len(r.asked) >= maxReads {
 		return never
 	}
 	return r.began + max(minRoundSpacing, c.broadcastTime/roundsPerTrip)
@@ -119,7 +134,7 @@ func (c *Core) overlapDeadline() time.Duration {
 // serveReads starts a round for the waiting reads, unless the last round is open and recent.
 func (c *Core) serveReads() {
 	r := &c.reads
-	if !c.hasServableReads() || r.open && c.now < c.overlapDeadline() {
+	if !c.needsRound() || r.open && c.now < c.overlapDeadline() {
 		return
 	}
 	if c.cfg.LeaseReads && !r.handedOver && c.now < r.leaseUntil {
@@ -127,13 +142,43 @@ func (c *Core) serveReads() {
 		c.answerReads(r.round)
 		return
 	}
+	r.narrow = c.mayNarrow()
 	c.beginRound()
+	if r.narrow {
+		c.askQuorum()
+	} else {
+		c.askVoters()
+	}
+	c.countRound()
+}
+
+// mayNarrow reports whether the next round may be narrow. The first one after a heartbeat is not, so that the leader
+// finds out which followers are quick now.
+func (c *Core) mayNarrow() bool {
+	r := &c.reads
+	isFast := c.broadcastTime > 0 && c.broadcastTime < fastNetwork
+	return isFast && !r.open && r.began >= c.heartbeatAt && !c.cfg.LeaseReads
+}
+
+func (c *Core) askVoters() {
 	for _, p := range c.peers {
 		if c.Configuration().IsVoter(p.id) {
 			c.sendHeartbeat(p)
 		}
 	}
-	c.countRound()
+}
+
+// askQuorum asks the voters that have answered the previous round, until they are a quorum.
+func (c *Core) askQuorum() {
+	conf := c.Configuration()
+	asked := append(make([]ID, 0, 8), c.cfg.ID)
+	isAsked := func(id ID) bool { return slices.Contains(asked, id) }
+	for _, p := range c.peers {
+		if conf.IsVoter(p.id) && p.round == c.reads.round-1 && !conf.HasQuorum(isAsked) {
+			c.sendHeartbeat(p)
+			asked = append(asked, p.id)
+		}
+	}
 }
 
 func (c *Core) beginRound() {

@@ -162,6 +162,7 @@ func Draw(seed uint64, steps int) Settings {
 		s.AssumeRollback = s.Listed && pick(0, 1) == 1
 	}
 	s.MinorityDown = pick(0, 1) == 1
+	s.BroadcastTime = us(0, 500) // enables narrow rounds of reads, also where the network is in fact slow
 	return s
 }
 

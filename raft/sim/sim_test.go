@@ -198,6 +198,9 @@ func findBug(t *testing.T, bug string) (Settings, []Event) {
 		if set.Servers != 3 {
 			continue // a trace with three servers is the easiest to read
 		}
+		if set.LeaseReads && bug == "bad-clocks" {
+			continue // this bug turns leases on, and its trace keeps the bad clocks
+		}
 		set.Bug = bug
 		set.Reads = max(set.Reads, 200)
 		r, events, err := Record(set)
