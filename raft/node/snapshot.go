@@ -136,7 +136,7 @@ func (n *Node) snapshotFailed(err error) {
 	})
 }
 
-// planSnapshot decides when to take the next snapshot, given the size of the last snapshot in bytes.
+// planSnapshot makes the next snapshot due after at least this many bytes of entries.
 func (n *Node) planSnapshot(size int) {
 	least := int64(max(n.cfg.SnapshotBytes, size, 1))
 	share := n.cfg.Rand.Int64N(least/2 + 1)

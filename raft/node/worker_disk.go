@@ -66,7 +66,7 @@ func (w *worker) skipSnapshot(stored *raft.Snapshot) {
 	if ref, err := machine.DecodeReference(stored.Index, stored.Data); stored.External && err == nil {
 		s.size = int(ref.Size)
 	}
-	n.planSnapshot(s.size)
+	w.planAfter(s.size)
 	s.applied = w.disk.LogBytes()
 }
 
