@@ -1,6 +1,7 @@
 package stage
 
 import (
+	"slices"
 	"strings"
 
 	"tabraft/raft"
@@ -9,7 +10,7 @@ import (
 // label describes a command's action (not its outcome) in a few words, and returns the server if the command concerns
 // exactly one. It returns "" for commands that only print or only let the simulation proceed.
 func (w *World) label(a args) (what string, server raft.ID) {
-	of := strings.Join(a.words, ", S")
+	of := strings.Join(slices.Compact(slices.Clone(a.words)), ", S")
 	if len(of) == 1 {
 		server = raft.ID(of[0] - '0')
 	}

@@ -125,13 +125,33 @@ func TestPlayground(t *testing.T) {
 	})
 }
 
-// Three clicks lead to the decisive moment of Figure 8, where a lecturer looks into the leader and into a message.
+// A lecturer shows Figure 7. Three clicks then lead to the decisive moment of Figure 8, where the lecturer looks
+// into the leader and into a message.
 func TestLectureOnFigure8(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	url := startServer(t).url
 	tb := startBrowser(t, browserOptions{}).open(url)
+	tb.find("tabraft-welcome").wantText("the playground")
 	tb.leaveBy(`document.querySelector("tabraft-welcome a[href$='#play']").click()`)
+	tb.view(1280, 720, "light")
+	tb.find(".stories summary").click()
+	tb.find(".stories a").having("Figure 7").click()
+	stageHas(t, tb, "Figure 7", `!stage.playing && s.servers.map(({ log }) => log.length).join() === "10,9,4,11,12,7,11"`)
+	tb.find(`cluster-logs [role=cell]`).wantCount(64)
+	tb.button("Play").click()
+	tb.find(".said").wantText("(2) The leader probes")
+	stageHas(t, tb, "a pause at the note", `!stage.playing && s.servers[0].role === "leader"`)
+	atNote := tb.stageState()
+	tb.find(".story").button("Continue in the playground").click()
+	tb.find(".which").wantText("Playground")
+	tb.leaveBy("history.back()")
+	tb.find(".which").wantText("Figure 7")
+	stageHas(t, tb, "the same moment", "JSON.stringify(s) === JSON.stringify("+atNote+")")
+	tb.eval(`stage.seek(0)`, nil)
+	tb.find(".story").button("Continue in the playground").click()
+	stageHas(t, tb, "the story's servers", `stage.view.playground && s.servers.length === 7`)
+
 	tb.find(".stories summary").click()
 	tb.find(".stories a").having("the decisive moment").click()
 	tb.find(".story").button("Continue in the playground").click()

@@ -1,4 +1,4 @@
-// The playground's inspectors show the server and the message that were clicked last. They follow the playhead.
+// Outside the lessons, the inspectors show the server and the message that were clicked last. They follow the playhead.
 
 import { button, drawOnce, h, say, set } from "../ui/dom";
 import type { Pick } from "../pictures/ring";
@@ -34,7 +34,8 @@ export class Inspectors {
       document.querySelector<HTMLElement>("cluster-logs button")?.focus({ preventScroll: true });
       this.player.redraw();
     };
-    return h("div", {}, content, button("✕", close, { class: "quiet", "aria-label": `Close the ${name}'s details` }));
+    const closeButton = button("✕", close, { class: "quiet", "aria-label": `Close the ${name}'s details` });
+    return h("div", { class: `of-${name}` }, content, closeButton);
   }
 
   #inspect(what: Pick): void {
@@ -44,11 +45,11 @@ export class Inspectors {
   }
 
   #draw({ timeline, moment, at, from }: Scene): void {
-    const { playground, servers } = this.player.stage.view;
-    if (!playground) this.#server = undefined;
-    if (!playground || from <= (this.#sent ?? -1)) this.#sent = undefined; // the history was replaced
+    const { lessonNumber, view } = this.player.stage;
+    if (lessonNumber > 0) this.#server = undefined;
+    if (lessonNumber > 0 || from <= (this.#sent ?? -1)) this.#sent = undefined; // the history was replaced
     const index = this.#server ?? -1,
-      server = index < servers ? moment.servers[index] : undefined,
+      server = index < view.servers ? moment.servers[index] : undefined,
       message = timeline.events[this.#sent ?? -1];
     set(this.#serverPart, "hidden", !server);
     set(this.#messagePart, "hidden", !message);

@@ -15,6 +15,7 @@ import { continueButton, playgroundPanel, storiesMenu } from "./playground";
 import { showStartFailure, startPage, type Page } from "../simulator/page";
 import { share } from "./share";
 import type { Opened, Snapshot, Stage } from "../simulator/stage";
+import type { StageScene } from "../simulator/stage-scene";
 import type { View } from "../simulator/view";
 import { StageRules } from "./stage-rules";
 
@@ -131,6 +132,8 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
     if (number === 0) panel.append(stage.view.playground ? playground : continueStory);
     continueInMenu.hidden = number === 0;
     stories.hidden = number > 0;
+    set(document.querySelector("main")!, "data-free", number === 0);
+    document.querySelector<StageScene>("stage-scene")!.showsDetails = number === 0;
     set(playLink, "aria-current", stage.view.playground !== undefined && "page");
     mark();
     showDetails(detailed);
@@ -200,13 +203,15 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
   addEventListener(noted, () => panel.guessed(lessonProgress()[number]?.guess));
   // The student may return from the lab in another tab.
   document.addEventListener("visibilitychange", () => document.hidden || number === 0 || noteWork(`lesson ${number}`));
-  /** The runs that were left in the playground, by their URL fragments, so that Back returns to them. */
+  /** The runs that were left in the playground or in a story, by their URL fragments, so that Back returns to them. */
   const runs = new Map<string, Snapshot>();
   const follow = (url: string) => {
-    if (stage.opened && stage.view.playground) runs.set(stage.opened.hash.replace(/^#?/, "#"), stage.snapshot());
+    if (stage.opened && !stage.opened.lesson) runs.set(stage.opened.hash.replace(/^#?/, "#"), stage.snapshot());
     const { hash } = new URL(url);
     void player.open(hash, savedSessionLink, runs.get(hash));
   };
+  // Unlike Back, the menu opens a story anew.
+  for (const link of stories.querySelectorAll("a")) link.addEventListener("click", () => runs.delete(link.hash));
   addEventListener("hashchange", ({ newURL }) => follow(newURL));
   if (sent) follow(location.href);
 }

@@ -64,10 +64,19 @@ export function continueButton(stage: Stage): HTMLElement {
   return button("Continue in the playground", () => void stage.playgroundLink().then((hash) => (location.hash = hash)));
 }
 
+/** The parts at which the paper's figures are set up. These stories open paused, and stop at each of their notes. */
+const firstParts = new Map([
+  ["conflict", "1"],
+  ["figure8", "a"],
+  ["figure8e", "e"],
+]);
+
 /** Returns the menu of the stories. */
 export function storiesMenu(): HTMLElement {
-  const links = [...storyTitles].map(([name, title]) => h("a", { href: `#story=${name}` }, title));
-  links.splice(2, 0, h("a", { href: "#story=figure8&part=d" }, "Figure 8 (c): the decisive moment"));
+  const link = (name: string, title: string, part = firstParts.get(name)) =>
+    h("a", { href: `#story=${name}${part ? `&part=${part}` : ""}` }, title);
+  const links = [...storyTitles].map(([name, title]) => link(name, title));
+  links.splice(2, 0, link("figure8", "Figure 8 (c): the decisive moment", "d"));
   const menu = popover("Stories", ...links);
   menu.classList.add("stories");
   return menu;

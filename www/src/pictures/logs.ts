@@ -11,6 +11,10 @@ const minColumns = 5;
 /** The width of a row's header and the least width of a detailed cell, in rem. */
 const headerWidth = 7.8;
 const cellWidth = 2.9;
+/** The same for a cell that shows only its term. */
+const termCellWidth = 1.5;
+/** The number of columns of logs whose commands say no more than their terms, such as "t4". */
+const termColumns = 12;
 
 /**
  * Returns the maximum number of log indexes to show. Longer commands get fewer columns, so that they fit on a phone.
@@ -18,7 +22,7 @@ const cellWidth = 2.9;
 function maxColumns({ servers }: Moment): number {
   const longerThan = (length: number) =>
     servers.some(({ log }) => log.some(({ kind = "command", text }) => kind === "command" && text.length > length));
-  return longerThan(3) ? 6 : longerThan(2) ? 8 : 12;
+  return longerThan(3) ? 6 : longerThan(2) ? 8 : termColumns;
 }
 
 declare global {
@@ -36,13 +40,13 @@ export class ClusterLogs extends HTMLElement {
   #rows: LogRow[] = [];
   /** The last index that is shown. The table follows the end of the logs while it is Infinity. */
   #scrolledTo = Infinity;
-  /** The number of detailed cells that fit into a row. */
-  #fitting = Infinity;
+  /** The width of a row's cells, in rem. */
+  #width = Infinity;
   /** Repeats the latest call of `draw`. */
   #redraw = (): void => undefined;
   #size = new ResizeObserver(() => {
     const rem = parseFloat(getComputedStyle(document.documentElement).fontSize);
-    this.#fitting = Math.max(3, Math.floor((this.clientWidth / rem - headerWidth) / cellWidth));
+    this.#width = this.clientWidth / rem - headerWidth;
     if (this.hasAttribute("data-detailed")) this.#redraw();
   });
 
@@ -87,7 +91,10 @@ export class ClusterLogs extends HTMLElement {
   #drawIndexes(moment: Moment, isDetailed: boolean): number[] {
     const ends = moment.servers.map((server) => lastIndexOf(server) + (isDetailed ? 1 : 0)); // room for nextIndex
     const last = Math.max(minColumns, ...ends);
-    const columns = Math.min(last, isDetailed ? this.#fitting : maxColumns(moment), 24);
+    const showsOnlyTerms = isDetailed && last * cellWidth > this.#width && maxColumns(moment) === termColumns;
+    const fitting = Math.max(3, Math.floor(this.#width / (showsOnlyTerms ? termCellWidth : cellWidth)));
+    const columns = Math.min(last, isDetailed ? fitting : maxColumns(moment), 24);
+    set(this, "data-only-terms", showsOnlyTerms);
     if (this.#scrolledTo >= last) this.#scrolledTo = Infinity;
     const end = Math.max(columns, Math.min(last, this.#scrolledTo));
     const indexes = Array.from({ length: columns }, (_, i) => end - columns + 1 + i);

@@ -19,7 +19,7 @@ export function narration(whole: Timeline, moment: Moment, view: View, playing: 
   const sinceCaption = view.caption ? events.slice(placeAt(timeline, view.captionAt)) : undefined;
   if (!lastStep && sinceCaption && sinceCaption.length < maxAge && !sinceCaption.some(important)) return view.caption;
   const words = lastStep || lastSentence(timeline, events.length, important);
-  return words === "" ? view.stands : `${words}. ${view.stands}`.trim();
+  return words === "" ? view.stands : `${withoutPeriod(words)}. ${view.stands}`.trim();
 }
 
 /** Returns the last two sentences about the input before an event index. */
@@ -29,7 +29,13 @@ function describeLastStep(timeline: Timeline, place: number): string {
   while (first > 0 && events[first - 1]!.at === events[place - 1]!.at) first--;
   return sentences(timeline, first, place, (event) => event.kind !== "note" || event.by !== "person")
     .slice(-2)
+    .map(withoutPeriod)
     .join(". ");
+}
+
+/** A story's notes end with a period, unlike the sentences about events. */
+function withoutPeriod(sentence: string): string {
+  return sentence.replace(/\.$/, "");
 }
 
 /** Reports whether an event is worth a sentence while the scenario plays. */

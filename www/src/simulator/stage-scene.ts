@@ -16,6 +16,8 @@ import type { Action } from "./view";
 const errorDuration = 6000;
 
 export class StageScene extends HTMLElement {
+  /** Whether the logs are detailed also outside the playground. */
+  showsDetails = false;
   #ring = h("cluster-ring");
   #logs = h("cluster-logs");
   /** The element beside the trace that holds the secondary picture. */
@@ -104,9 +106,10 @@ export class StageScene extends HTMLElement {
     });
     set(this.#ring, "data-paused", !scene.playing);
     this.#ring.draw(servers, scene.moment, scene.moving, this.#picked);
-    const logs = `${scene.moment.place} ${present.length} ${view.playground !== undefined}`;
+    const isDetailed = this.showsDetails || view.playground !== undefined,
+      logs = `${scene.moment.place} ${present.length} ${isDetailed}`;
     if (!this.#logs.hidden && (logs !== this.#drawnLogs || scene.from < Infinity))
-      this.#logs.draw(present, scene.moment, view.playground !== undefined);
+      this.#logs.draw(present, scene.moment, isDetailed);
     this.#drawnLogs = logs;
     this.#drawQuorums();
     this.#drawClients(scene);

@@ -223,6 +223,7 @@ export class Stage {
   #place = 0;
   #frame: number | undefined;
   #slowUntil = 0;
+  #pausesAtNotes = false;
   #queue: Promise<unknown> = Promise.resolve();
   #moment: Moment | undefined;
   #listeners = new Set<(change: StageChange) => void>();
@@ -366,7 +367,7 @@ export class Stage {
 
   /** Opens a URL fragment: "13" for the 13th lesson, "lesson=11" for the lesson with that id, "play" or "play=7" for
    * the playground, "story=figure8" for a file of raft/testdata, or a result of link(). "part=d" opens a story at its
-   * note that begins with "(d)". "s=" is an empty scenario, and the default is lesson 1.
+   * note that begins with "(d)", and pauses at each later note. "s=" is an empty scenario, and the default is lesson 1.
    *
    * "first=0" or "first=1" says whether the servers are displayed from S0 or from S1; commands
    * and state() always count from 1. If `saved` returns a result of link() for the lesson's id, that session is
@@ -388,6 +389,7 @@ export class Stage {
       let { opened } = before;
       [this.opened, this.#first] = [undefined, Number(first)];
       try {
+        this.#pausesAtNotes = what.has("part");
         this.#picture = what.get("picture") === "logs" ? "logs" : "ring";
         if (servers) await this.#call("playground", servers, "");
         else await this.#call(named ? "story" : "lesson", lesson, named ?? "");
@@ -464,7 +466,8 @@ export class Stage {
 
   /** Returns the URL fragment that continues this moment in the playground. */
   async playgroundLink(): Promise<string> {
-    const [at, first] = [this.#at, this.#first];
+    const created = this.timeline.events.find((event) => event.kind === "server")?.at ?? 0;
+    const [at, first] = [Math.max(this.#at, created), this.#first];
     const { out } = await this.#enqueue(() => this.#call("until", at, ""));
     return `#play=${defaultPlaygroundServers}&s=${await pack(out)}&first=${first}&at=${at}`;
   }
@@ -553,9 +556,19 @@ export class Stage {
   async #advance(by: number): Promise<void> {
     if (!this.playing) return;
     const more = this.#at + by - this.timeline.end;
-    if (more <= 0) this.seek(this.#at + by);
+    const stop = this.#pausesAtNotes ? this.#nextNote() : Infinity;
+    if (this.#at + by >= stop) {
+      this.seek(stop);
+      this.pause();
+    } else if (more <= 0) this.seek(this.#at + by);
     else if (this.lastView.stands !== "") this.pause();
     else await this.#act("play", this.timeline.end, `${more.toFixed(3)}ms`);
+  }
+
+  /** Returns the time of the story's next note, or Infinity. */
+  #nextNote(): number {
+    const isNext = (event: TimelineEvent) => event.at > this.#at && event.kind === "note" && event.by === "test";
+    return this.timeline.events.find(isNext)?.at ?? Infinity;
   }
 
   /** Serializes operations, because each starts at the playhead, which the previous one may move. */
