@@ -23,18 +23,18 @@
 //
 // # In a program of your own
 //
-// Tell Go where this repository is. HOST is the beginning of its address, such as github.com/NAME. Use the first line
-// for such a host, the second for a plain Git server, or the third for a clone beside your program:
+// Tell Go where this repository is. ACCOUNT is the beginning of its address, such as github.com/NAME. Use the first
+// line for such a site, the second for a plain Git server, or the third for a clone beside your program:
 //
-//	go mod edit -replace tabraft=HOST/tabraft@main && go get tabraft
-//	go mod edit -replace tabraft=HOST/tabraft.git@main && go get tabraft
+//	go mod edit -replace tabraft=ACCOUNT/tabraft@main && go get tabraft
+//	go mod edit -replace tabraft=ACCOUNT/tabraft.git@main && go get tabraft
 //	go mod edit -replace tabraft=../tabraft && go get tabraft
 //
 // Then import tabraft/raft/server for a complete replicated server, or tabraft/raft for the algorithm alone. In a
 // release, the module path is the repository's address, so only this line is needed, and the packages are
-// HOST/tabraft/raft and so on:
+// ACCOUNT/tabraft/raft and so on:
 //
-//	go get HOST/tabraft@v1.0.0
+//	go get ACCOUNT/tabraft@v1.0.0
 //
 // # The contract
 //

@@ -70,4 +70,18 @@
 // repeated after a snapshot still takes effect once. Equal states have equal snapshots.
 //
 // This package is no API for other modules.
+//
+// # Adding an operation
+//
+// Logs store operations forever, so never renumber one or change what it does.
+//
+//  1. Raise Version in version.go, and say there what the version adds. A room then waits with the operation until no
+//     connected server is too old for it.
+//  2. In command.go, add the Op at the end, and its name and version to ops. If it has more than a key, extend
+//     hasValue, or Check, AppendTo and DecodeCommand.
+//  3. Give it a case in Map.run (map.go), which refuses it until then, and a test in TestEachCommand.
+//  4. Describe it for the page's log in describe.go, and in writeOf of wasm/tab/view/log.go.
+//  5. If it touches other keys than Key, add them to keys in wasm/tab/order.go, and to track in wasm/tab/presence.go.
+//  6. Offer it as a JavaScript call (wasm/cmd/tab/doc.go). Run `make test PKG=./raft/kv` and
+//     `make test PKG=./wasm/...`.
 package kv

@@ -108,4 +108,16 @@
 // are written index/term.
 //
 // This package is no API for other modules.
+//
+// # Adding a lesson
+//
+// Write lessons/ID_NAME.txt, with an ID of three digits, as lesson.go describes; `go test ./raft/stage` solves it, also
+// after each other move at each step. A sentence about what a server has or does needs a check in claims_test.go. Add
+// the lesson's ID to TestLessonsCanBeSolved and to www/src/ui/progress.ts, its captions to TestLessonsPause, and its
+// topic to the manual's list (www/docs/learn/lessons.md). If it has a real: line, add the steps for real tabs to
+// www/src/room/lesson/real.ts, their claims to www/test/room/walk/lesson-claims.ts, and list it in the lecture guide
+// (www/docs/teach/lecture.md).
+//
+// Give it a week in the course plan (www/docs/teach/course.md). The manual numbers lessons by position, so if yours is
+// not the last, correct the numbers that `git grep -iE 'lessons? [0-9]' www/docs` finds.
 package stage

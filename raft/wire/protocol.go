@@ -4,6 +4,10 @@ import "errors"
 
 // protocol.go: which releases may run beside each other. The messages of the nodes and those of a room each have a
 // protocol number, which a release raises if it changes them.
+//
+// A release must work beside the previous one, whose servers ignore unknown JSON fields. The first change of a protocol
+// after a release raises its number: recovery.Protocol for nodes, roomProtocol in wasm/tab, or protocol in
+// www/src/class/model. That refuses the release before the previous one, so delete the code that served it.
 
 // The errors of CheckProtocol. Their texts are about the peer.
 var (

@@ -58,4 +58,11 @@
 // Files ending in _js.go use the browser. Everything else also runs natively, and is tested there.
 //
 // This package is no API for other modules.
+//
+// # Adding a room setting
+//
+// A teaching setting is a field of Teaching (view/teaching.go), applied in teaching.go and shown in
+// www/src/room/elements/teaching-panel.ts. It changes without a quorum and ends with the room's last tab. Tabs of the
+// previous release ignore it, so its zero value must mean their behavior. A durable setting is a hidden key of the
+// store, like the room's link (room.go).
 package tab

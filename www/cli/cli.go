@@ -13,6 +13,10 @@
 // Each command has a package of its name. internal/command has what they share, such as the parsing of flags.
 //
 // This package is no API for other modules.
+//
+// # Adding a flag
+//
+// Define it in the package of its command; it gets an environment variable automatically. Run `go generate ./www/docs`.
 package cli
 
 import (

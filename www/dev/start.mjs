@@ -13,7 +13,7 @@ if (host.status !== 0) {
   console.error(`
 tabraft has to be built here, and this computer lacks go.
 Without it, install a release: its tag behind the address, as in
-npm install --allow-git=root git+https://HOST/tabraft.git#v1.0.0,
+npm install --allow-git=root git+https://ACCOUNT/tabraft.git#v1.0.0,
 or the file tabraft-1.0.0.tgz of a release. To build it, install Go (https://go.dev/dl).
 `);
   process.exit(1);

@@ -121,3 +121,21 @@ func testsOfDocumentation(t *testing.T) map[string]bool {
 	}
 	return tests
 }
+
+// Each framework's folder is complete, so it repeats the files that are the same for all.
+func TestFrameworkExamplesRepeatTheirCommonFiles(t *testing.T) {
+	ofGuide := func(name string) string {
+		return strings.TrimPrefix(doctest.Find(t, "// "+name+"\n"), "// "+name+"\n")
+	}
+	for file, want := range map[string]string{
+		"next/app/lists.js":          ofGuide("lists.js"),
+		"next/app/List.jsx":          ofGuide("List.jsx"),
+		"sveltekit/src/lists.js":     ofGuide("lists.js"),
+		"vue/lists.js":               ofGuide("lists.js"),
+		"sveltekit/src/open-list.js": doctest.Read(t, "www/examples/vue/open-list.js"),
+	} {
+		if doctest.Read(t, "www/examples/"+file) != want {
+			t.Errorf("www/examples/%s differs from its other copies", file)
+		}
+	}
+}

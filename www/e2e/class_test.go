@@ -62,7 +62,7 @@ func TestClassRunsTwoQuizzes(t *testing.T) {
 	handInABetterPaper(t, teacher, student, name)
 	teacher.find(".results").field("Quiz").choose("Quiz 1")
 	teacher.find(".results").wantText("1 of 1 submitted")
-	if table := teacher.find(".results table").wantText(name); contains(table, "another paper") {
+	if table := teacher.find(".results table").wantText(name); contains(table, "another answer sheet") {
 		t.Errorf("the first quiz has the results of the second: %s", table)
 	}
 	wantReadable(t, teacher, "class, results")

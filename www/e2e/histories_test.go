@@ -40,9 +40,9 @@ func serveReactApp(t *testing.T, files []string) (page string) {
 
 // reactApp serves the React guide's files, with the running test's last code block as main.jsx. It returns the page's
 // address, and the results in the given guide's table.
-func reactApp(t *testing.T, guide string) (page string, rows [][]string) {
-	files, own := blocksOfReactGuide(t), doctest.Blocks(t)
-	files[2] = own[len(own)-1]
+func reactApp(t *testing.T, guide, mainJSX string) (page string, rows [][]string) {
+	files := blocksOfReactGuide(t)
+	files[2] = mainJSX
 	return serveReactApp(t, files), regexp.MustCompile("(?m)\\. \\| `(.*)` \\|$").
 		FindAllStringSubmatch(doctest.Read(t, "www/docs/build/"+guide), -1)
 }
@@ -60,7 +60,7 @@ func inNewRoom(tb *tab) *tab {
 func TestReactGuide(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	page, rows := reactApp(t, "react.md")
+	page, rows := reactApp(t, "react.md", blocksOfReactGuide(t)[2])
 	sees := func(tb *tab, text string) *tab { t.Helper(); tb.find("main").wantText(text); return tb }
 	const alone = "Matches: 11. Players: 1."
 	host := sees(inNewRoom(startBrowser(t, browserOptions{}).open(page)), alone)
@@ -118,7 +118,7 @@ func TestReactGuide(t *testing.T) {
 func TestRecoveryGuideInReact(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	page, rows := reactApp(t, "recovery.md")
+	page, rows := reactApp(t, "recovery.md", doctest.Read(t, "www/examples/recovery.jsx"))
 	sees := func(tb *tab, text string) { t.Helper(); tb.find("main").wantText(text) }
 	add := func(tb *tab, item string) {
 		t.Helper()

@@ -22,7 +22,7 @@ const (
 )
 
 // documentedCommands returns the distinct lines of the installation docs that begin with the given command. It replaces
-// HOST with one of the test addresses.
+// ACCOUNT with one of the test addresses.
 func documentedCommands(t *testing.T, command string) []string {
 	t.Helper()
 	var lines []string
@@ -31,10 +31,10 @@ func documentedCommands(t *testing.T, command string) []string {
 		for line := range strings.Lines(doctest.Read(t, document)) {
 			line, _, _ = strings.Cut(strings.TrimSpace(strings.TrimPrefix(line, "//")), "  ")
 			host := onGitHub
-			if strings.Contains(line, "HOST/tabraft.git") {
+			if strings.Contains(line, "ACCOUNT/tabraft.git") {
 				host = onPlain
 			}
-			line = strings.ReplaceAll(line, "HOST", host)
+			line = strings.ReplaceAll(line, "ACCOUNT", host)
 			if strings.HasPrefix(line, command+" ") && !seen[line] {
 				seen[line], lines = true, append(lines, line)
 			}

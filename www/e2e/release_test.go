@@ -35,7 +35,7 @@ func makeRelease(t *testing.T, repository string) string {
 	t.Setenv("MAKEFLAGS", "")
 	t.Setenv("PLATFORMS", "")
 	t.Setenv("PACK", "-fast")
-	output(t, folder, "sh", "-ec", strings.ReplaceAll(doctest.Find(t, "make release"), "HOST", onGitHub))
+	output(t, folder, "sh", "-ec", strings.ReplaceAll(doctest.Find(t, "make release"), "ACCOUNT", onGitHub))
 	return filepath.Join(folder, "build/release")
 }
 

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"fmt"
+	"io/fs"
 	"net/http"
 	"net/http/httputil"
 	"net/url"
@@ -65,6 +66,16 @@ func (a *routerApp) addBlocks(folder string, blocks ...string) {
 	for _, code := range blocks {
 		a.add(folder+strings.Fields(code)[1], code)
 	}
+}
+
+// addExample adds the files of a folder in www/examples.
+func (a *routerApp) addExample(folder string) {
+	must.Succeed(a.t, fs.WalkDir(os.DirFS("../examples/"+folder), ".", func(name string, file fs.DirEntry, err error) error {
+		if err == nil && !file.IsDir() {
+			a.add(name, doctest.Read(a.t, "www/examples/"+folder+"/"+name))
+		}
+		return err
+	}))
 }
 
 func routerSource(t *testing.T, name string) string {

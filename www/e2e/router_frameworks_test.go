@@ -1,6 +1,6 @@
 package e2e
 
-// The applications of the guide routers.md for SvelteKit and Vue, exactly as it prints them.
+// The applications of the guide routers.md for SvelteKit and Vue, as they are in www/examples.
 
 import (
 	"fmt"
@@ -15,8 +15,7 @@ func TestRouterGuideInSvelteKit(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
 	app := newFrameworkApp(t)
-	app.addBlocks("src/", guideFiles(t, "lists.js", "open-list.js")...)
-	app.addBlocks("", doctest.Blocks(t)...)
+	app.addExample("sveltekit")
 	useGuideApp(t, app.serve(buildWithSvelteKit(app.project)), framework{
 		isHydrated: `document.querySelector("#svelte-announcer") !== null`,
 		followLink: func(tb *tab, to string) {
@@ -31,8 +30,7 @@ func TestRouterGuideInVue(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
 	app := newFrameworkApp(t)
-	app.addBlocks("", guideFiles(t, "lists.js")...)
-	app.addBlocks("", doctest.Blocks(t)...)
+	app.addExample("vue")
 	app.policy = strings.TrimSpace(doctest.Find(t, "default-src 'self'; script-src"))
 	useGuideApp(t, app.serve(buildWithVite(app.project, "/")), framework{
 		isHydrated: "true",

@@ -52,8 +52,9 @@ func TestRouterGuideInNext(t *testing.T) {
 	t.Parallel()
 	app := newNextApp(t)
 	app.addForNext()
-	app.addBlocks("app/", guideFiles(t, "lists.js", "List.jsx")...)
-	app.addBlocks("", withProbes(doctest.Blocks(t), "../..")...)
+	app.addExample("next")
+	const list = "app/lists/[name]/page.jsx"
+	app.add(list, withProbes([]string{doctest.Read(t, "www/examples/next/"+list)}, "../..")[0])
 	policy := strings.TrimSpace(doctest.Find(t, "default-src 'self'; script-src"))
 	app.policy = strings.Replace(policy, "script-src", "script-src 'unsafe-inline'", 1)
 	page := app.serve(buildWithNext(app.project))

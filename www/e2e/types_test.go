@@ -86,10 +86,13 @@ func compileManual(t *testing.T, typescript string) {
 			name = "Room.tsx"
 		case strings.HasPrefix(b.Code, "// lists.js"):
 			name = "lists.tsx"
-		case b.Language == "jsx" || path.Base(b.File) == "routers.md" || path.Base(b.File) == "frameworks.md":
+		case b.Language == "jsx" || path.Base(b.File) == "routers.md":
 			name += "x"
 		}
 		p.write(name, annotations.Replace(b.Code))
+	}
+	for _, example := range []string{"recovery.jsx", "vue/open-list.js"} {
+		p.write(path.Base(example)+".tsx", annotations.Replace(doctest.Read(t, "www/examples/"+example)))
 	}
 	tsc, err := filepath.Abs(typescript + "/bin/tsc")
 	must.Succeed(t, err)

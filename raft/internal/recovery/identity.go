@@ -26,13 +26,13 @@ const maxTwins = 6
 var (
 	ErrOtherHistory = errors.New("it has another history")
 	ErrIDInUse      = errors.New("its id belongs to another connection or directory")
-	ErrSharedID     = errors.New("two machines have its id, and the cluster has admitted the other: turn this one off")
-	ErrReplaced     = errors.New("the cluster has admitted another machine with this one's id: " +
-		"turn this machine off, or let it join under a new id with an empty directory")
+	ErrSharedID     = errors.New("two computers have its id, and the cluster has admitted the other: turn this one off")
+	ErrReplaced     = errors.New("the cluster has admitted another computer with this one's id: " +
+		"turn this computer off, or let it join under a new id with an empty directory")
 )
 
 // ErrTwin is the warning for the machine that keeps a shared id.
-var ErrTwin = errors.New("another machine uses this one's id, and is refused: turn that machine off")
+var ErrTwin = errors.New("another computer uses this one's id, and is refused: turn that computer off")
 
 // Peer is the other end of a connection. Dialed is set if it has answered at the address that is listed for its id.
 type Peer struct {

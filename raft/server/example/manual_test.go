@@ -46,7 +46,7 @@ func readManual(t *testing.T) *manual {
 	root, addresses := doctest.Root(t), fixture.Addresses(t, 13)
 	m := &manual{t: t, dir: t.TempDir(), commands: doctest.Lines(t), clients: addresses[4:8], admins: addresses[9:],
 		running: map[int]*exec.Cmd{}}
-	pairs := []string{"HOST/tabraft@main", "'" + root + "'", "-host localhost", "-host 127.0.0.1",
+	pairs := []string{"ACCOUNT/tabraft@main", "'" + root + "'", "-host localhost", "-host 127.0.0.1",
 		"DNS:one.example.org", "IP:127.0.0.1"}
 	for i, host := range []string{"one", "two", "three", "four"} {
 		pairs = append(pairs, host+".example.org:7001", addresses[i], host+".example.org", "127.0.0.1",

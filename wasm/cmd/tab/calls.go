@@ -306,7 +306,7 @@ var controls = map[string]call{
 	}},
 	// newLink(): Promise<void>
 	//
-	// Rotates the room's key, which invalidates the old invite link. Servers that are not connected at that moment need
+	// Rotates the room key, which invalidates the old invite link. Servers that are not connected at that moment need
 	// the new link to return.
 	"newLink": {blocks: true, do: func(s *tab.Server, _ arguments) (any, error) {
 		return nil, s.NewLink()

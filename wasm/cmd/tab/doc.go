@@ -17,6 +17,17 @@
 //   - Waiting for the browser's storage happens in separate goroutines.
 //
 // A message between page and Worker has a high fixed cost, so calls, answers and events are batched.
+//
+// # Adding a JavaScript call
+//
+//  1. Implement and test it as a method in package wasm/tab. Build on update() if you can, because a new operation
+//     (raft/kv/doc.go) needs a new version of the store.
+//  2. Add a row to calls.go, with its TypeScript signature in the comment.
+//  3. Run `go generate ./wasm/cmd/tab` to write the types and the API reference, and forward the arguments in
+//     www/src/client/client.ts. `tabraft peer -calls` has its own list (www/internal/peer/calls.go).
+//
+// Fields of state() and problem codes are declared likewise in wasm/tab/view/state.go, events in events.go and error
+// codes in wasm/tab/codes.go.
 package main
 
 func main() {

@@ -32,7 +32,24 @@ func eventTable(events []row, types string) string {
 	})
 }
 
-// nestedObjects returns a section for each object below a struct. Its heading is the object's path, after prefix.
+// shownFields lists, by struct, the fields of state() that applications use. The manual leaves the others to api.ts.
+var shownFields = map[string]string{
+	"State": "role term leader id name device room cluster members waiting conflicts withoutHost kept refused voting " +
+		"reason problem cause",
+	"Member": "id name device voter self reachable",
+}
+
+// shown returns the fields of a struct that the manual shows.
+func (c code) shown(t *testing.T, name string) []row {
+	return slices.DeleteFunc(c.fields(t, name), func(r row) bool { return !isShown(name, r.name) })
+}
+
+func isShown(parent, field string) bool {
+	list, isListed := shownFields[parent]
+	return !isListed || slices.Contains(strings.Fields(list), field)
+}
+
+// nestedObjects returns a section for each shown object below a struct. Its heading is the object's path, after prefix.
 func (c code) nestedObjects(t *testing.T, parent, prefix string) (sections string) {
 	for _, f := range c.types[parent].Type.(*ast.StructType).Fields.List {
 		name := strings.TrimLeft(types.ExprString(f.Type), "*[]")
@@ -42,17 +59,18 @@ func (c code) nestedObjects(t *testing.T, parent, prefix string) (sections strin
 		if _, isStruct := c.types[name].Type.(*ast.StructType); !isStruct {
 			continue
 		}
-		path := prefix + strings.TrimSuffix(c.member(f).name, "?")
+		field := strings.TrimSuffix(c.member(f).name, "?")
+		if !isShown(parent, field) {
+			continue
+		}
+		path := prefix + field
 		if _, isList := f.Type.(*ast.ArrayType); isList {
 			path += "[]"
 		}
 		// A comment begins with the name of its type and a verb, as in "Member is a server".
 		about := strings.SplitN(strings.ReplaceAll(strings.TrimSpace(c.docs[name]), "\n", " "), " ", 3)[2]
 		about = callInText.ReplaceAllString(strings.ToUpper(about[:1])+about[1:], "`$0`")
-		own := c.fields(t, name)
-		if name == "Member" { // its comment refers to the fields that it shares with State
-			own = own[len(c.fields(t, "Standing")):]
-		}
+		own := c.shown(t, name)
 		sections += "### `" + path + "`\n\n" + wrap(about) + "\n\n" + table("field | what it holds", own, nameOf) + "\n"
 		sections += c.nestedObjects(t, name, path+".")
 	}

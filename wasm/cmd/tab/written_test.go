@@ -57,7 +57,7 @@ func TestGeneratedFilesAreCurrent(t *testing.T) {
 	})
 	rewrite(t, "../../../www/docs/reference/state.md", func(text string) string {
 		text = between(t, text, "<!-- state: go generate ./wasm/cmd/tab -->\n\n", "\n",
-			table("field | what it holds", code.fields(t, "State"), nameOf))
+			table("field | what it holds", code.shown(t, "State"), nameOf))
 		text = between(t, text, "<!-- causes: go generate ./wasm/cmd/tab -->\n\n", "\n",
 			table("cause | what it means", code.constants("../../tab/view/cause.go"), asString))
 		return between(t, text, "<!-- objects: go generate ./wasm/cmd/tab -->\n\n", "<!-- end -->",
@@ -126,18 +126,16 @@ func rewrite(t *testing.T, name string, change func(text string) string) {
 func TestReferenceNamesEveryValueOfAField(t *testing.T) {
 	types, err := os.ReadFile("../../../www/src/client/api.ts")
 	must.Succeed(t, err)
-	page, err := os.ReadFile("../../../www/docs/reference/state.md")
-	must.Succeed(t, err)
 	for _, field := range []string{"role", "link", "transport"} {
 		union := regexp.MustCompile(`(?i)export type ` + field + ` =[^;]+`).Find(types)
-		rows := slices.Concat(regexp.MustCompile("(?m)^\\| `"+field+"` .*").FindAll(page, -1)...)
+		comments := slices.Concat(regexp.MustCompile(`/\*\*([^*]|\*[^/])*\*/\s+`+field+`:`).FindAll(types, -1)...)
 		values := regexp.MustCompile(`"\w+"`).FindAll(union, -1)
 		if len(values) == 0 {
 			t.Errorf("api.ts has no type for %s", field)
 		}
 		for _, value := range values {
-			if !bytes.Contains(rows, value) {
-				t.Errorf("the row of %s lacks %s", field, value)
+			if !bytes.Contains(comments, value) {
+				t.Errorf("the comment of %s lacks %s", field, value)
 			}
 		}
 	}

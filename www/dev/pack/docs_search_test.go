@@ -40,7 +40,7 @@ var questions = []struct {
 	{"detect plagiarism", "teach/grading/#check-authorship", 1},
 	{"how do I back up a cluster", "operate/cluster/#back-up-and-restore", 1},
 	{"does it work in Safari", "reference/platforms/#browsers", 3},
-	{"running behind nginx", "operate/hosting/#behind-a-proxy", 1},
+	{"running behind nginx", "operate/deployment/#behind-a-proxy", 1},
 	{"host the site", "operate/hosting/", 1},
 	{"how do I pause the simulation", "learn/lessons/#pause-and-rewind", 1},
 	{"can I use my own editor", "labs/start/#in-your-own-editor", 1},
@@ -49,8 +49,8 @@ var questions = []struct {
 	{"how do I run a quiz", "teach/class/#quizzes", 1},
 	{"what student data is stored", "reference/class/#privacy", 1},
 	{"how is this different from etcd", "build/comparison/", 1},
-	{"prometheus metrics", "operate/hosting/#monitoring", 1},
-	{"my disk is full", "operate/troubleshooting/#when-the-disk-runs-low", 3},
+	{"prometheus metrics", "operate/deployment/#monitoring", 1},
+	{"my disk is full", "operate/troubleshooting/#running", 3},
 }
 
 func TestSearchAnswersReadersQuestions(t *testing.T) {

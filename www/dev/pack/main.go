@@ -27,6 +27,15 @@
 // The same input gives the same output, byte for byte. Compressed forms are kept in build/pack
 // under the hash of their input, because brotli at its best level takes some 15 s for the wasm.
 // -fast uses a quick level, and -watch, which `make dev` uses, does not compress: see watch.go.
+//
+// # Adding a page
+//
+// A page is a folder in www/src with an index.html, which is a template that starts with <tabraft-header>. Add it to
+// TestPagesAreReadable. It may import only the shared folders (www/eslint.imports.js). Package raft/testkit/tstypes
+// generates the types of the JSON that it gets from Go.
+//
+// A page of the manual is a Markdown file listed in www/docs/README.md. Each code block names its test
+// (raft/testkit/doctest/doctest.go), and `go test ./www/docs` checks the links. `make screenshot` renews all pictures.
 package main
 
 import (

@@ -1,14 +1,14 @@
 // Command release builds the downloads of a release from the current commit and its build output.
 //
-//	go run ./www/dev/release -tag v1.0.0 -module HOST/PATH/tabraft [-notices FILE]
+//	go run ./www/dev/release -tag v1.0.0 -module ACCOUNT/tabraft [-notices FILE]
 //		[-site DIR] [-out DIR] [-platforms OS/ARCH,…]
 //
 // It tags a new commit, which is a child of the current one and is on no branch. That commit uses the repository's path
 // as its module path, and contains the built pages and the npm package. So these commands need no other build step:
 //
-//	go get HOST/PATH/tabraft@v1.0.0
-//	go install HOST/PATH/tabraft/signaling/cmd/tabraft@v1.0.0
-//	npm install --allow-git=root git+https://HOST/PATH/tabraft.git#v1.0.0
+//	go get ACCOUNT/tabraft@v1.0.0
+//	go install ACCOUNT/tabraft/signaling/cmd/tabraft@v1.0.0
+//	npm install --allow-git=root git+https://ACCOUNT/tabraft.git#v1.0.0
 //
 // It writes to the folder -out: an archive of the program for each platform, the npm package, a zip of the folder
 // -site, and the checksums of all these. The tagged commit and the program's archives include the file -notices.

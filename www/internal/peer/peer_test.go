@@ -313,7 +313,7 @@ func TestPeerJoinsLeavesAndRejoins(t *testing.T) {
 // manualsDirectory returns a temporary volume, and the directory that the manual's `docker run` gives a peer there.
 func manualsDirectory(t *testing.T) (volume, dir string) {
 	command := regexp.MustCompile(`docker run -v \w+:(\S+) .* peer -data (\S+)`)
-	paths := command.FindStringSubmatch(doctest.Read(t, "www/docs/operate/hosting.md"))
+	paths := command.FindStringSubmatch(doctest.Read(t, "www/docs/operate/peers.md"))
 	if paths == nil {
 		t.Fatalf("the manual has no command %s", command)
 	}

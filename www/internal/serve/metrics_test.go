@@ -26,7 +26,7 @@ func TestMetrics(t *testing.T) {
 	answer, err := http.Get(server.Base + "metrics")
 	must.Succeed(t, err)
 	defer answer.Body.Close()
-	manual, err := os.ReadFile("../../docs/operate/hosting.md")
+	manual, err := os.ReadFile("../../docs/operate/deployment.md")
 	must.Succeed(t, err)
 	values := map[string]string{}
 	line := regexp.MustCompile(`^([a-z_]+)((?:\{[a-z]+="[a-z-]+"\})?) ([0-9.e+]+)$`)

@@ -89,7 +89,7 @@ func (o *Options) Define(flags *flag.FlagSet) {
 	command.ListVar(flags, (*[]netip.Prefix)(&o.proxies), "trusted-proxy", readNetwork,
 		"`address` or network of a proxy whose X-Forwarded-For header is trusted, such as 127.0.0.1; separate "+
 			"several by commas")
-	flags.StringVar(&o.bus, "bus", "", "NATS `servers` that connect this server with those on other machines: "+
+	flags.StringVar(&o.bus, "bus", "", "NATS `servers` that connect this server with those on other computers: "+
 		"nats://host:port; separate several by commas")
 	flags.Var(&o.logs, "log", "`format` of the log on standard error, text or json (default text)")
 	flags.BoolVar(&o.verbose, "v", false, "verbose logging, including joins and leaves")

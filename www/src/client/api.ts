@@ -676,7 +676,7 @@ export interface Tabraft {
   snapshot(): Promise<{ index: number }>;
   /** Removes a server, unless it is the only voter. The remaining voters need a majority that has caught up. */
   remove(id: string): Promise<void>;
-  /** Rotates the room's key, which invalidates the old invite link. Servers that are not connected at that moment need
+  /** Rotates the room key, which invalidates the old invite link. Servers that are not connected at that moment need
    * the new link to return. */
   newLink(): Promise<void>;
   /** Continues without the missing voters, by forcing a new cluster from the most up-to-date log among the connected

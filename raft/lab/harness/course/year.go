@@ -49,7 +49,7 @@ const (
 	WordedKVs              // like Worded, but #Ops only counts the operations of key/value services
 )
 
-// years lists the labs of each year. CONTRIBUTING.md explains how to add one.
+// years lists the labs of each year. The package comment explains how to add one.
 var years = []Labs{
 	{Year: 2016, Interface: "Index", Go: "go1.21"},
 	{Year: 2017, Interface: "Index", Raft: 2, Go: "go1.21"},

@@ -104,8 +104,20 @@
 // case, startAtCaller may move it from a helper to the call. A remark from addCause outranks both. A report has no
 // such line if that remark isNearby, or if it has a note from progress_notyet.go.
 //
-// To add a rule, describe it in a catalog file, report it from a checker, and add a mutant that violates it to package
-// mutants. Package internal/variants checks that correct Rafts cause no findings.
+// Package internal/variants checks that correct Rafts cause no findings.
 //
 // This package is no API for other modules.
+//
+// # Adding a rule
+//
+//  1. Declare the rule in a catalog_*.go file and detect it in a check_*.go file. In cause.go, say which failures a
+//     violation can explain. In recorded_queries.go, choose the queries that find the student's faulty lines in a
+//     recorded run.
+//  2. Add a mutant (raft/lab/tool/mutants/doc.go) that breaks it. `go test ./raft/lab/tool/mutants -v -bug NAME` prints
+//     its reports.
+//  3. Run `make lab-broken UPDATE=-update` to check for false positives and update table.md.
+//
+// Package raft/lab/internal/unfinished tests the reports for a Raft after each step of the manual, and for beginners'
+// slips. A new source of evidence needs a place in precedence.go. Rules for services are in
+// raft/lab/harness/kvsuite/causes, and their mutants in raft/lab/internal/kvmutants.
 package rules

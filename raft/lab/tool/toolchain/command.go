@@ -8,6 +8,14 @@
 //	patches     virtualtime for all test programs, course for a course's own tests, sandbox for grading
 //
 // This package is no API for other modules.
+//
+// # Changing a patch
+//
+// The lab patches Go's runtime in raft/lab/tool/toolchain/patches, and its compiler and linker in
+// raft/lab/tool/compiler/patches. A .patch file is a unified diff that starts with its reason, and adds only hooks of a
+// few lines. New code goes into the _src folder beside it, which mirrors GOROOT/src. After editing either, run
+// `go run ./raft/lab/tool/compiler vet`, which is part of `make lint`, and
+// `make test-lab RUN='TestOtherVersions|TestLinkedModule'`.
 package toolchain
 
 import (

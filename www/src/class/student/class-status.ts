@@ -42,7 +42,7 @@ const connectionLabel: Record<Exclude<Connection, "here">, string> = {
 
 const deviceText =
   "Scan this or open the link on your other device. You keep your name and all that your teacher has counted, but " +
-  "your code, your quiz paper and the lessons' check marks stay here. Anyone who has the link can act as you.";
+  "your code, your answer sheet and the lessons' check marks stay here. Anyone who has the link can act as you.";
 
 interface StatusOptions {
   id: string;

@@ -70,7 +70,7 @@ function offerRemoval(): void {
     h(
       "p",
       {},
-      "That deletes your name, your code with its earlier versions, your check marks and your quiz papers. Your " +
+      "That deletes your name, your code with its earlier versions, your check marks and your answer sheets. Your " +
         "teacher keeps your row. To go on in that row, cancel, and first choose “Continue on another device”.",
     ),
     saved,

@@ -21,7 +21,7 @@ export class ActivitiesPanel {
   });
   #endQuiz = button("End the quiz", () => this.#confirmEnd(), {
     hidden: true,
-    title: "Collects the papers, and shows the solutions",
+    title: "Collects the answer sheets, and shows the solutions",
   });
   #extendQuiz = button("5 more minutes", () => this.#activities.extendQuiz(), { hidden: true });
   #formCluster: HTMLButtonElement;

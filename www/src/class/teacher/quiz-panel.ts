@@ -11,7 +11,7 @@ import { markOf, quizTime, type CountedResult, type Result } from "../model/mark
 
 const selfCheckNote = "A quiz is a self-check, because its answers are in each student's browser. For marks, ";
 const unsubmittedNote =
-  "A paper that is not submitted shows the answers that have arrived. " +
+  "An answer sheet that is not submitted shows the answers that have arrived. " +
   "If that student's page is not connected, any others follow when it reconnects.";
 
 export class QuizPanel {
@@ -112,6 +112,6 @@ function rows(taken: readonly { name: string; result: CountedResult }[], running
 function markCell(result: CountedResult, running: boolean): HTMLElement {
   const cell = h("td", {}, markOf(result));
   if (!result.done) cell.append(running ? " so far" : h("small", {}, " not submitted"));
-  for (const mark of result.otherMarks) cell.append(h("small", {}, ` another paper has ${mark}`));
+  for (const mark of result.otherMarks) cell.append(h("small", {}, ` another answer sheet has ${mark}`));
   return cell;
 }

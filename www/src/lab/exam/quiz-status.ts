@@ -52,7 +52,7 @@ function clockText(paper: Paper): string {
 
 function elsewhereText(paper: Paper): string {
   const other = countedInstead(paper);
-  if (isOver(paper)) return other ? `Your teacher sees your other paper, with ${markOf(other)} correct.` : "";
+  if (isOver(paper)) return other ? `Your teacher sees your other answer sheet, with ${markOf(other)} correct.` : "";
   // To say which paper is better would give the solutions away.
-  return hasOtherPaper(paper) ? "You have another paper. Your teacher sees the better one." : "";
+  return hasOtherPaper(paper) ? "You have another answer sheet. Your teacher sees the better one." : "";
 }

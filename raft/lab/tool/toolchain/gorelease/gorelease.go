@@ -4,6 +4,25 @@
 // The installed Go compiles this package for www/dev/selectgo.go, so it may use nothing that Go 1.13 lacks.
 //
 // This package is no API for other modules.
+//
+// # Adding a Go version
+//
+// Students need only the runtime's patches, so add a new version as soon as it has a release candidate:
+//
+//  1. Run .ci/next-go, which tries the newest Go.
+//  2. If a patch no longer applies, the error names it. The patch must fit all listed versions, so drop the lines of
+//     context that differ, or choose another place for the hook.
+//  3. If reports stop naming their server, compare goroutineheader in Go's runtime/traceback.go with parseGoroutine in
+//     raft/lab/harness/engine.
+//  4. Add the release to Known, with `Ported: false`, and run `make test-lab RUN=TestOtherVersions` and
+//     `make test-nightly PKG=./www/internal/lab RUN=Go`. Repeat this with the final release, in place of its candidate.
+//
+// Port the release later. Make the patches of raft/lab/tool/compiler fit, set Ported, and run .ci/run with GOTOOLCHAIN
+// set to the release. Until then, make and the grader switch to the newest ported one.
+//
+// To drop a version, such as 1.26, remove it from Known. Then raise it wherever `git grep -F 1.26` finds it: in each
+// go.mod, in the files that `lab new` writes, in the workflows and in the manual. After any of these changes, update
+// the table of versions (www/docs/operate/install.md).
 package gorelease
 
 import (
@@ -25,7 +44,7 @@ type Release struct {
 	Ported bool
 }
 
-// Known lists the supported versions, oldest first. CONTRIBUTING.md explains how to add one.
+// Known lists the supported versions, oldest first. The package comment explains how to add one.
 var Known = []Release{
 	{Name: "go1.26.12", Ported: true},
 	{Name: "go1.27.5", Ported: true},
