@@ -30,6 +30,9 @@ func (w *World) selectMessages(a args) []flight {
 			break
 		}
 	}
+	if len(chosen) == 0 && len(ids) == 1 {
+		panic(usageError("That message is not in flight."))
+	}
 	if len(chosen) < len(ids) {
 		panic(usagef("not all of the messages %d are in flight", ids))
 	}

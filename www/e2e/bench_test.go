@@ -25,6 +25,7 @@ func TestBench(t *testing.T) {
 	t.Run("commands", func(t *testing.T) {
 		compareBuilds(t, measureWithoutRaft, measureBarePage, measureFirstPage).print()
 	})
+	t.Run("calls", func(t *testing.T) { compareBuilds(t, measureCalls).print() })
 	t.Run("failover", func(t *testing.T) { compareBuilds(t, measureNewFailover, measureFailovers).print() })
 	t.Run("join", func(t *testing.T) {
 		compareBuilds(t, measureJoin(1, 1), measureJoin(1, 50), measureJoin(10, 1)).print()

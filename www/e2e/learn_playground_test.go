@@ -148,6 +148,10 @@ func TestLectureOnFigure8(t *testing.T) {
 	tb.leaveBy("history.back()")
 	tb.find(".which").wantText("Figure 7")
 	stageHas(t, tb, "the same moment", "JSON.stringify(s) === JSON.stringify("+atNote+")")
+	tb.chooseFor(7, "Stop")
+	tb.find(".stories summary").click()
+	tb.find(".stories a").having("Figure 7").click()
+	stageHas(t, tb, "the story anew", `s.servers.every(({ up, role }) => up && role === "follower")`)
 	tb.eval(`stage.seek(0)`, nil)
 	tb.find(".story").button("Continue in the playground").click()
 	stageHas(t, tb, "the story's servers", `stage.view.playground && s.servers.length === 7`)
@@ -158,6 +162,17 @@ func TestLectureOnFigure8(t *testing.T) {
 	tb.find(".playground").wantText("an election timeout of 0.4 s")
 	stageHas(t, tb, "the entry on a majority", `!stage.playing && s.servers[0].term === 4 &&
 		s.servers.filter(({ log }) => log[1]?.term === 2).length === 3`)
+
+	var decisive string
+	tb.eval(`String(stage.now().at)`, &decisive)
+	tb.find(".playground label").having("whatever its term").click()
+	tb.chooseFor(1, "Stop")
+	tb.chooseFor(5, "Restart")
+	tb.chooseFor(5, "Time out now")
+	tb.chooseFor(5, "Time out now")
+	tb.button("Play").click()
+	tb.find("stage-scene .broken").within(stageTimeout).wantText("Leader Completeness")
+	tb.eval("stage.seek("+decisive+"), stage.step(0)", nil)
 
 	tb.find("cluster-logs button").nth(0).click()
 	tb.press(kb.Escape)

@@ -211,7 +211,14 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
     void player.open(hash, savedSessionLink, runs.get(hash));
   };
   // Unlike Back, the menu opens a story anew.
-  for (const link of stories.querySelectorAll("a")) link.addEventListener("click", () => runs.delete(link.hash));
+  for (const link of stories.querySelectorAll("a")) {
+    link.addEventListener("click", () => {
+      runs.delete(link.hash);
+      if (link.hash !== location.hash) return;
+      stage.pause();
+      void stage.startOver();
+    });
+  }
   addEventListener("hashchange", ({ newURL }) => follow(newURL));
   if (sent) follow(location.href);
 }

@@ -27,6 +27,9 @@ function describeLastStep(timeline: Timeline, place: number): string {
   const { events } = timeline;
   let first = place;
   while (first > 0 && events[first - 1]!.at === events[place - 1]!.at) first--;
+  const last = events[place - 1];
+  // A story's note stands alone. One that begins with its part, such as "(b)", says what is about to happen.
+  if (last?.kind === "note" && last.by === "test") return last.text.replace(/^\(/, "Next: (");
   return sentences(timeline, first, place, (event) => event.kind !== "note" || event.by !== "person")
     .slice(-2)
     .map(withoutPeriod)
