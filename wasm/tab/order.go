@@ -16,10 +16,15 @@ import (
 //   - the results of earlier commands of another kind on the same keys. A read bypasses the log, and so does the read
 //     before an ephemeral key is restored, so either would otherwise be out of order.
 //
-// All other commands are pipelined, and the node keeps their order: see raft/node/internal/proposal.
+// All other commands are pipelined, and the node keeps their order: see raft/node/internal/proposal. A get whose key has
+// a write in flight does not wait for it, but follows it through the log. So alternating calls are pipelined, too.
 
 // maxQueued limits the commands that wait in a commandQueue. Further ones fail with CodeOverloaded.
 const maxQueued = kv.MaxOutstanding
+
+// maxLoggedRead is the largest value that a get follows through the log. A session keeps such results until they are
+// answered, and they must not fill it.
+const maxLoggedRead = kv.MaxSessionResults / kv.MaxOutstanding / 2
 
 // commandQueue holds the commands that an incarnation has accepted, until it can pass them to its node.
 type commandQueue struct {
@@ -43,6 +48,8 @@ type queuedCommand struct {
 	restores *kv.Write
 	// reads has the keys of Server.GetAll, whose command is a get without a key.
 	reads []string
+	// isLogged is set for a get that goes through the log.
+	isLogged bool
 }
 
 // A commandKind is a set of commands that can be in flight on one key together.
@@ -58,7 +65,7 @@ func (c *queuedCommand) kind() commandKind {
 	switch {
 	case c.restores != nil:
 		return restoring
-	case c.Op == kv.Get:
+	case c.Op == kv.Get && !c.isLogged:
 		return reading
 	}
 	return writing
@@ -70,6 +77,14 @@ type keyUse struct {
 	count int
 	// lastWrite is the number of the latest write that has succeeded while any were in flight.
 	lastWrite uint64
+	isLarge   bool // one of them writes more than maxLoggedRead bytes
+}
+
+func (c *queuedCommand) isLarge() bool {
+	if c.Op == kv.Update {
+		return slices.ContainsFunc(c.Batch.Writes, func(w kv.Write) bool { return len(w.Value) > maxLoggedRead })
+	}
+	return len(c.Value) > maxLoggedRead
 }
 
 // keys yields the keys that the command reads or writes.
@@ -121,6 +136,10 @@ func (q *commandQueue) drain() {
 			q.failFirst(nodeFailure(node.ErrNoLeader))
 			continue
 		}
+		if c.Op == kv.Get {
+			use := q.inFlight[c.Key]
+			c.isLogged = use.count > 0 && use.kind == writing && !use.isLarge
+		}
 		version := c.Op.NeededVersion()
 		needsUpgrade := version > q.inc.machine.Version()
 		if !needsUpgrade && !q.conflicts(c) {
@@ -168,9 +187,10 @@ func (q *commandQueue) conflicts(c *queuedCommand) bool {
 
 // count adds a command to inFlight, or subtracts it.
 func (q *commandQueue) count(c *queuedCommand, sign int) {
+	isLarge := c.isLarge()
 	for key := range c.keys {
 		if use := q.inFlight[key]; use.count+sign > 0 {
-			q.inFlight[key] = keyUse{c.kind(), use.count + sign, use.lastWrite}
+			q.inFlight[key] = keyUse{c.kind(), use.count + sign, use.lastWrite, use.isLarge || isLarge}
 		} else {
 			delete(q.inFlight, key)
 		}
@@ -213,9 +233,12 @@ func (q *commandQueue) startFirst() {
 			q.drain()
 		}
 	}
-	if c.restores != nil {
+	switch {
+	case c.restores != nil:
 		q.inc.restoreKey(c.Command, *c.restores, done)
-	} else {
+	case c.kind() == reading:
+		q.inc.get(c.Key, done)
+	default:
 		q.inc.execute(c.Command, done)
 	}
 }

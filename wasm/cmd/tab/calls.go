@@ -156,7 +156,7 @@ var commands = map[string]kv.Command{
 	// get(key: string): Promise<Result>
 	//
 	// Reads a key. The read is linearizable: it sees every write that was acknowledged before, in any tab. It adds no
-	// log entry.
+	// log entry, unless this page has a write of the key in flight.
 	"get": {Op: kv.Get},
 	// cas(key: string, old: string | null, value: string): Promise<Result>
 	//

@@ -610,7 +610,7 @@ export interface Tabraft {
    * Resolves once a quorum has stored the write. Internal retries are deduplicated, so it is applied at most once. */
   put(key: string, value: string): Promise<Result>;
   /** Reads a key. The read is linearizable: it sees every write that was acknowledged before, in any tab. It adds no
-   * log entry. */
+   * log entry, unless this page has a write of the key in flight. */
   get(key: string): Promise<Result>;
   /** Compare-and-swap: sets a key if its value is `old`. `null` means that the key must not exist. */
   cas(key: string, old: string | null, value: string): Promise<Result>;

@@ -106,6 +106,58 @@ test("concurrent updates are never lost", async () => {
   assert.equal(cluster.values.get("n"), "20");
 });
 
+test("a page's updates of one key take one read, and one write each, in the order of the calls", async (t) => {
+  const cluster = new Cluster(),
+    server = cluster.server(),
+    reads = t.mock.method(server, "getAll"),
+    writes = t.mock.method(server, "write");
+  await Promise.all([..."abcde"].map((letter) => update(server, "word", (word) => (word ?? "") + letter)));
+  assert.deepEqual([cluster.values.get("word"), reads.mock.callCount(), writes.mock.callCount()], ["abcde", 1, 5]);
+});
+
+test("an update that has waited for another one never ends on a stale value", async () => {
+  const endings: ((n: string | null) => string | undefined)[] = [
+    (n) => `${n}!`,
+    () => undefined,
+    (n) => n!,
+    (n) => (n === "stale" ? assert.fail("the caller must not see this") : n!),
+  ];
+  for (const fn of endings) {
+    const cluster = new Cluster(),
+      server = cluster.server(),
+      { write } = server;
+    server.write = async (what) => {
+      const answer = await write(what);
+      if (what.writes["n"] === "stale") cluster.set("n", "fresh"); // another page writes before the answer arrives
+      return answer;
+    };
+    const [, { value }] = await Promise.all([update(server, "n", () => "stale"), update(server, "n", fn)]);
+    assert.match(value!, /^fresh/);
+  }
+});
+
+test("an update does not wait for an earlier one's asynchronous function", async () => {
+  const server = new Cluster().server();
+  void update(server, "n", () => new Promise(() => {}));
+  const { value } = await update(server, "n", async (n) => n ?? (await update(server, "n", () => "nested")).value);
+  assert.equal(value, "nested");
+});
+
+test("after a failure, the waiting updates do not fail one after another", async () => {
+  const fail: (() => void)[] = [];
+  const server: Server = {
+    ...new Cluster().server(),
+    getAll: () => new Promise((_, reject) => fail.push(() => reject(failure("no-leader", "")))),
+  };
+  const results = Promise.allSettled([1, 2, 3, 4].map(() => update(server, "n", () => "1")));
+  await nextTask();
+  fail.pop()!();
+  await nextTask();
+  assert.equal(fail.length, 3);
+  fail.forEach((reject) => reject());
+  await results;
+});
+
 test("updateAll() writes all keys or none, and other errors reach the caller", async () => {
   const cluster = new Cluster(),
     server = cluster.server();

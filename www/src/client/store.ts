@@ -90,9 +90,48 @@ export async function retry<T>(call: () => Promise<T>, isWanted: () => boolean):
 
 const lostLock = () => failure("lost", "this page has lost the lock; nothing was changed");
 
+/** An update's turn ends with the values that it has written, if the next update may begin with those. */
+type Turn = Promise<Updated | undefined>;
+
+/** The last turn for each server and list of keys. */
+const lastTurns = new WeakMap<Server, Map<string, Turn>>();
+
+/** Queues an update behind the page's earlier ones of the same keys. `previous` is undefined if there are none. */
+function takeTurn(server: Server, keys: string[]): { previous: Turn | undefined; end: (written?: Updated) => void } {
+  const turns = lastTurns.get(server) ?? new Map<string, Turn>(),
+    id = JSON.stringify(keys),
+    previous = turns.get(id);
+  let resolve!: (written: Updated | undefined) => void;
+  const turn: Turn = new Promise((done) => (resolve = done));
+  lastTurns.set(server, turns.set(id, turn));
+  const end = (written?: Updated) => {
+    if (turns.get(id) === turn) turns.delete(id);
+    resolve(written);
+  };
+  return { previous, end };
+}
+
+/** Returns the changes that differ from the values before, as text. */
+function writesOf(changes: Values | undefined | void, before: Values): Values {
+  if (changes instanceof Map) throw failure("invalid", "return an object, such as Object.fromEntries(map)");
+  return Object.fromEntries(
+    Object.entries(changes ?? {})
+      .map(([key, value]) => [toText(key), value === null ? null : toText(value)] as const)
+      .filter(([key, value]) => !(key in before) || before[key] !== value),
+  );
+}
+
+function isPromise<T>(value: T | PromiseLike<T>): value is PromiseLike<T> {
+  return typeof (value as PromiseLike<T> | undefined)?.then === "function";
+}
+
 /**
  * Reads keys, passes their values to `fn`, and writes its result, retrying on conflicts. With `held`, it writes only
  * while the page holds that lock.
+ *
+ * A page's updates of the same keys would conflict with each other, so they take turns. Each begins with the values
+ * that the previous one has written, which saves its read. Those values may be out of date, so only a write, which
+ * checks them, can end the update. Otherwise it starts again with a read.
  */
 export async function updateAll(
   server: Server,
@@ -100,27 +139,42 @@ export async function updateAll(
   fn: (values: Values) => Change<Values>,
   held?: Fence,
 ): Promise<Updated> {
-  const names = keys.map(toText);
-  for (let attempt = 0; ; attempt++) {
-    if (held?.signal.aborted) throw lostLock();
-    const { values: found, index, term } = await server.getAll(held ? [...names, held.key] : names);
-    if (held && found[held.key] === null) throw lostLock();
-    const before = Object.fromEntries(names.map((key) => [key, found[key] ?? null]));
-    const changes = (await fn({ ...before })) ?? {};
-    if (changes instanceof Map) throw failure("invalid", "return an object, such as Object.fromEntries(map)");
-    const writes = Object.fromEntries(
-      Object.entries(changes)
-        .map(([key, value]) => [toText(key), value === null ? null : toText(value)] as const)
-        .filter(([key, value]) => !(key in before) || before[key] !== value),
-    );
-    const values = { ...before, ...writes };
-    if (Object.keys(writes).length === 0) return { values, index, term };
-    try {
-      return { values, ...(await server.write({ checks: found, writes })) };
-    } catch (error) {
-      if ((error as { code?: string }).code !== "mismatch") throw error;
-      await sleep(Math.random() * Math.min(maxBackoff, 2 ** attempt));
+  const names = keys.map(toText),
+    checked = held ? [...names, held.key] : names,
+    turn = takeTurn(server, checked);
+  try {
+    let inherited = turn.previous && (await turn.previous);
+    if (turn.previous && !inherited) turn.end(); // so that, in an outage, the updates do not time out one after another
+    for (let attempt = 0; ; attempt++, inherited = undefined) {
+      if (held?.signal.aborted) throw lostLock();
+      const { values: found, index, term } = inherited ?? (await server.getAll(checked));
+      if (held && found[held.key] === null) throw lostLock();
+      const before = Object.fromEntries(names.map((key) => [key, found[key] ?? null]));
+      let writes: Values = {};
+      try {
+        const changes = fn({ ...before });
+        if (isPromise(changes)) turn.end(); // it may wait for anything, even for another update
+        writes = writesOf(await changes, before);
+      } catch (error) {
+        if (!inherited) throw error;
+      }
+      const values = { ...before, ...writes };
+      if (Object.keys(writes).length === 0) {
+        if (inherited) continue;
+        return { values, index, term };
+      }
+      try {
+        const written = await server.write({ checks: found, writes });
+        const after = Object.fromEntries(checked.map((key) => [key, key in writes ? writes[key]! : found[key]!]));
+        turn.end({ values: after, ...written });
+        return { values, ...written };
+      } catch (error) {
+        if ((error as { code?: string }).code !== "mismatch") throw error;
+        await sleep(Math.random() * Math.min(maxBackoff, 2 ** attempt));
+      }
     }
+  } finally {
+    turn.end();
   }
 }
 
@@ -130,14 +184,11 @@ export async function update(
   fn: (value: string | null) => Change<string | null>,
   held?: Fence,
 ): Promise<Result> {
-  const { values, index, term } = await updateAll(
-    server,
-    [key],
-    async (now) => {
-      const next = await fn(now[key]!);
-      return next === undefined ? undefined : { [key]: next };
-    },
-    held,
-  );
+  const asValues = (next: string | null | undefined | void) => (next === undefined ? undefined : { [key]: next });
+  const change = (now: Values) => {
+    const next = fn(now[key]!);
+    return isPromise(next) ? Promise.resolve(next).then(asValues) : asValues(next);
+  };
+  const { values, index, term } = await updateAll(server, [key], change, held);
   return { value: values[key]!, index, term };
 }
