@@ -136,6 +136,7 @@ var claims = []claim{
 			return f.Node.Leader == raft.None && f.Now-f.Run.LeaderlessSince >= 30*time.Second
 		}},
 	{"This room has two versions, .*? chooses one.", func(f *Facts) bool { return len(f.Run.Conflicts) > 0 }},
+	{"This version has no quorum, so nothing can commit here.", func(f *Facts) bool { return !f.commits() }},
 	{"The signaling server cannot be reached, and the browser blocks .*? Local Network Access .*? by itself.",
 		func(f *Facts) bool { return f.Run.LocalNetworkDenied && f.signals(mesh.SignalingOffline) }},
 
@@ -254,7 +255,7 @@ func randomFacts(r *rand.Rand) *Facts {
 	}
 	if one(8) && !f.isNew() {
 		f.Node.Foreign = map[raft.ID]uint64{2: 5 + uint64(r.IntN(2))}
-		f.Run.Conflicts = []Conflict{{ID: 6}}
+		f.Run.Conflicts = []Conflict{{ID: 6, Online: one(2)}}
 	}
 	if one(8) && !f.isNew() {
 		f.Teaching.Groups = [][]raft.ID{{1}, {2, 3}}

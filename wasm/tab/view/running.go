@@ -58,6 +58,9 @@ func (f *Facts) problem(s *State) (Problem, string) {
 		return problem, reason
 	case versionMismatch(r.Mesh.Refusal) != "":
 		return Outdated, "The signaling server rejects this server: " + versionMismatch(r.Mesh.Refusal) + "."
+	case s.Quorum.Alive < s.Quorum.Needed && len(s.Teaching.Groups) == 0 && f.meetsOtherVersion():
+		// This precedes the advice to continue without the others, which would make a third version.
+		return TwoClusters, conflictText + " This version has no quorum, so nothing can commit here."
 	case len(st.Silent) > 0 && s.Quorum.Alive < s.Quorum.Needed:
 		return NoQuorum, f.explainRecovery(s)
 	case slices.Contains(st.Silent, f.ID):
@@ -330,6 +333,16 @@ func (f *Facts) explainRecovery(s *State) string {
 // conflictText explains a conflict to people who know nothing of clusters.
 const conflictText = "This room has two versions, because people worked in it while they were not connected. " +
 	"Both are kept until somebody chooses one."
+
+// meetsOtherVersion reports whether a server of a conflicting history is connected.
+func (f *Facts) meetsOtherVersion() bool {
+	for _, c := range f.Run.Conflicts {
+		if c.Online {
+			return true
+		}
+	}
+	return false
+}
 
 // OtherHistory returns the connected servers of this cluster whose committed log diverges from this server's.
 func OtherHistory(st node.Status) (ids []raft.ID) {

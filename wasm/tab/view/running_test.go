@@ -200,3 +200,17 @@ func TestProblems(t *testing.T) {
 		}
 	}
 }
+
+// Continuing without the missing servers would make a third version. That is the only way on if the other one is away.
+func TestOtherVersionIsNamedWithoutAQuorum(t *testing.T) {
+	for isOnline, want := range map[bool]Problem{true: TwoClusters, false: NoQuorum} {
+		f := healthyFacts(3)
+		f.closeTab(2, time.Minute)
+		f.closeTab(3, time.Minute)
+		f.Node.Leader, f.Run.LeaderlessSince = raft.None, f.Now-GoneAfter
+		f.Run.Conflicts = []Conflict{{ID: 6, Online: isOnline}}
+		if s := f.State(); s.Problem != want || !strings.Contains(s.Reason, "nothing can commit here") {
+			t.Errorf("online %v: %q: %q", isOnline, s.Problem, s.Reason)
+		}
+	}
+}

@@ -45,10 +45,12 @@ const remedies: Readonly<Record<string, readonly [label: string, act: () => void
 /** The banner's button that takes a teacher back to the class page. */
 const backToClassRemedy = ["Back to the class", () => void window.open(at("class/"), classPage)] as const;
 
-/** Returns the button for a conflict or a lost quorum. */
-function forceClusterRemedy({ conflicts, gone }: State): readonly [label: string, act: () => void] | undefined {
+/** Returns the button for a conflict or a lost quorum. With both, it is for the one that the banner explains. */
+function forceClusterRemedy(state: State): readonly [label: string, act: () => void] | undefined {
+  const { conflicts, gone, problem } = state;
   const ask = (element: string) => () => document.querySelector<ForceCluster | ConflictDialog>(element)?.ask();
-  if (gone.length > 0) return ["Continue without them…", ask("tabraft-anew")];
+  const explainsConflict = problem === "two-clusters" && conflicts.length > 0;
+  if (gone.length > 0 && !explainsConflict) return ["Continue without them…", ask("tabraft-anew")];
   return conflicts.length > 0 ? ["Choose a version…", ask("tabraft-conflict")] : undefined;
 }
 
