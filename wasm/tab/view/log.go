@@ -83,9 +83,10 @@ func writeOf(command []byte) *LogWrite {
 			return nil
 		}
 		w.Key, w.Value = c.Key, firstRunes(c.Value)
+		w.ValueTruncated = len(w.Value) < len(c.Value)
 		if c.Op == kv.CAS && !c.OldAbsent {
 			old := firstRunes(c.Old)
-			w.Old = &old
+			w.Old, w.OldTruncated = &old, len(old) < len(c.Old)
 		}
 		return w
 	}

@@ -39,7 +39,7 @@ func TestChangeText(t *testing.T) {
 }
 
 func TestEntriesHaveTheWritesOfUsersAndNoOthers(t *testing.T) {
-	old, long := "red", strings.Repeat("é", 41)
+	old, long, cut := "red", strings.Repeat("é", 41), strings.Repeat("é", 40)
 	update := func(key string) kv.Command {
 		return kv.Command{Op: kv.Update, Batch: &kv.Batch{Writes: []kv.Write{{Key: key}}}}
 	}
@@ -47,7 +47,10 @@ func TestEntriesHaveTheWritesOfUsersAndNoOthers(t *testing.T) {
 		command kv.Command
 		want    *LogWrite
 	}{
-		{kv.Command{Op: kv.Put, Key: "k", Value: long}, &LogWrite{Op: "put", Key: "k", Value: long[:80]}},
+		{kv.Command{Op: kv.Put, Key: "k", Value: long},
+			&LogWrite{Op: "put", Key: "k", Value: cut, ValueTruncated: true}},
+		{kv.Command{Op: kv.CAS, Key: "k", Old: long, Value: cut},
+			&LogWrite{Op: "cas", Key: "k", Value: cut, Old: &cut, OldTruncated: true}},
 		{kv.Command{Op: kv.CAS, Key: "k", Old: old, Value: "v"}, &LogWrite{Op: "cas", Key: "k", Value: "v", Old: &old}},
 		{kv.Command{Op: kv.CAS, Key: "k", OldAbsent: true}, &LogWrite{Op: "cas", Key: "k"}},
 		{kv.Command{Op: kv.Delete, Key: "k"}, &LogWrite{Op: "delete", Key: "k"}},

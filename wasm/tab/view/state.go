@@ -302,6 +302,10 @@ type LogWrite struct {
 	Key   string  `json:"key"`
 	Value string  `json:"value"`
 	Old   *string `json:"old"`
+	// Set if value has only the beginning of a longer value.
+	ValueTruncated bool `json:"valueTruncated,omitempty"`
+	// The same for old.
+	OldTruncated bool `json:"oldTruncated,omitempty"`
 }
 
 // Kept is a server of this room whose data is archived in this browser.

@@ -286,6 +286,10 @@ export interface LogWrite {
   key: string;
   value: string;
   old: string | null;
+  /** Set if value has only the beginning of a longer value. */
+  valueTruncated?: boolean;
+  /** The same for old. */
+  oldTruncated?: boolean;
 }
 
 /** Result of a command. index and term identify its log entry or, for get, the last entry applied before the read. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { LogEntry, Member, State } from "../client/api";
+import type { LogEntry, LogWrite, Member, State } from "../client/api";
 import { RecentCommands } from "./recent-commands";
 
 /** A tab with the server A, beside the members B and C. Its log is a list of texts, of term 2 unless they say "3:". */
@@ -35,7 +35,16 @@ function entryOf(line: string, i: number): LogEntry {
   const [, newTerm, text = "", first = i + 1] = /^(3:)?(.*?)(?: #(\d+))?$/.exec(line)!,
     entry: LogEntry = { index: i + 1, term: newTerm ? 3 : 2, kind: text === "no-op" ? "noop" : "command", text };
   const [, op, key = "", old = null, value = ""] = /^(put|cas|update) (.*?)(?: = |: (.*) -> )(.*)$/.exec(text) ?? [];
-  return op ? { ...entry, write: { id: String(first), op: op as "put" | "cas" | "update", key, value, old } } : entry;
+  const write: LogWrite = {
+    id: String(first),
+    op: op as LogWrite["op"],
+    key,
+    value: value.slice(0, 40),
+    old: old?.slice(0, 40) ?? null,
+    valueTruncated: value.length > 40,
+    oldTruncated: old !== null && old.length > 40,
+  };
+  return op ? { ...entry, write } : entry;
 }
 
 const everywhere = (text: string) => [text, text, text];
@@ -176,4 +185,19 @@ test("a cas is worded as a condition, because a committed one may have changed n
 test("a long key is shortened", async () => {
   const tab = Object.assign(new Tab(), { log: [`put ${"k".repeat(1024)} = 1`] });
   assert.deepEqual(await tab.show({}), everywhere(`${"k".repeat(40)}… = 1 committed`));
+});
+
+test("a value that its entry has only in part ends in an ellipsis", async () => {
+  const forty = "v".repeat(40),
+    log = [`put a = ${forty}`, `put b = ${forty}v`, `cas c: ${forty}v -> ${forty}`];
+  assert.equal(
+    (await Object.assign(new Tab(), { log }).show({}))[0],
+    `a = ${forty} committed, b = ${forty}… committed, if c is ${forty}…: ${forty} committed`,
+  );
+});
+
+test("a waiting write is not taken for an entry whose value is only its beginning", async () => {
+  const tab = Object.assign(new Tab(), { log: ["put x = 1"] });
+  tab.commands.waiting.add({ op: "put", key: "x", value: "12", old: null, after: 0 });
+  assert.equal((await tab.show({}))[0], "x = 1 committed, x = 12 waiting");
 });

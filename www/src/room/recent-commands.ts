@@ -9,7 +9,7 @@ const firstPart = 8,
   laterParts = 250;
 /** The search gives up after this many entries without enough commands. */
 const maxSearched = 2000;
-/** A longer key would fill the tour's card. An entry has at most this many letters of a value, too. */
+/** A longer key or value would fill the tour's card. */
 const maxLetters = 40;
 
 type WriteEntry = LogEntry & { write: LogWrite };
@@ -145,21 +145,22 @@ function withoutRetries(entries: readonly WriteEntry[]): WriteEntry[] {
 }
 
 function isEntryOf({ op, key, value, after }: WaitingWrite, { index, write }: WriteEntry): boolean {
-  const isSameWrite = write.op === op && write.key === key && value.startsWith(write.value);
-  return index > after && isSameWrite;
+  const isSameValue = write.valueTruncated ? value.startsWith(write.value) : value === write.value;
+  return index > after && write.op === op && write.key === key && isSameValue;
 }
 
 /** Words the console's writes. A cas is a condition, because it is committed also if it changes nothing. */
-function textOf({ op, key, value, old }: Omit<LogWrite, "id">): string | undefined {
-  if (op === "put") return `${quoted(key)} = ${quoted(value)}`;
-  if (op === "cas") return `if ${quoted(key)} is ${old === null ? "nothing" : quoted(old)}: ${quoted(value)}`;
+function textOf({ op, key, value, old, valueTruncated, oldTruncated }: Omit<LogWrite, "id">): string | undefined {
+  const written = quoted(value, valueTruncated);
+  if (op === "put") return `${quoted(key)} = ${written}`;
+  if (op === "cas") return `if ${quoted(key)} is ${old === null ? "nothing" : quoted(old, oldTruncated)}: ${written}`;
   return op === "delete" ? `delete ${quoted(key)}` : undefined;
 }
 
 /** Shortens a text, and quotes it if it is empty, has invisible parts, or could be confused with other words. */
-function quoted(whole: string): string {
-  const letters = [...whole],
-    text = letters.length > maxLetters ? `${letters.slice(0, maxLetters).join("")}…` : whole;
+function quoted(given: string, isTruncated = false): string {
+  const letters = [...given],
+    text = isTruncated || letters.length > maxLetters ? `${letters.slice(0, maxLetters).join("")}…` : given;
   const isPlain = text !== "" && text !== "nothing" && !/^ | $|["=:\p{C}]/u.test(text);
   return isPlain ? text : JSON.stringify(text).replace(/\p{C}/gu, "�");
 }
