@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogEntry, LogWrite, Member, State } from "../client/api";
-import { RecentCommands } from "./recent-commands";
+import { RecentCommands, type WaitingWrite } from "./recent-commands";
 
 /** A tab with the server A, beside the members B and C. Its log is a list of texts, of term 2 unless they say "3:". */
 class Tab {
@@ -200,4 +200,26 @@ test("a waiting write is not taken for an entry whose value is only its beginnin
   const tab = Object.assign(new Tab(), { log: ["put x = 1"] });
   tab.commands.waiting.add({ op: "put", key: "x", value: "12", old: null, after: 0 });
   assert.equal((await tab.show({}))[0], "x = 1 committed, x = 12 waiting");
+});
+
+test("a write is known to have been sent again only if this tab has seen its entry replaced", async () => {
+  const pending = ["no-op", "put w = minority"];
+  for (const [what, before, after, discarded] of [
+    ["it was replaced", pending, ["no-op", "3:no-op", "3:put w = majority", "3:put w = minority #2"], 2],
+    ["the log has become shorter", ["no-op", ...pending], ["3:no-op", "3:put w = minority #3"], 3],
+    ["it was committed", pending, pending, undefined],
+    ["the new leader has kept it", pending, [...pending, "3:no-op", "3:put w = minority #2"], undefined],
+    ["it was another write", pending, ["no-op", "3:no-op", "3:put w = minority"], undefined],
+    ["it had no entry", ["no-op"], ["no-op", "3:no-op", "3:put w = minority"], undefined],
+  ] as const) {
+    const tab = Object.assign(new Tab(), { log: [...before] }),
+      write: WaitingWrite = { op: "put", key: "w", value: "minority", old: null, after: 1 };
+    tab.commands.waiting.add(write);
+    await tab.show({ commitIndex: 1 });
+    tab.log = [...after];
+    await tab.show({ term: 3 });
+    const log = after.map(entryOf),
+      entry = await tab.commands.discardedEntry(write, log.at(-1)!, async (from, to) => log.slice(from - 1, to));
+    assert.equal(entry?.index, discarded, what);
+  }
 });

@@ -1,6 +1,6 @@
 // The newest commands of users in this tab's log, and what this tab knows about each member's copy of them.
 
-import type { LogEntry, LogWrite, Member, State } from "../client/api";
+import type { LogEntry, LogWrite, Member, Result, State } from "../client/api";
 import { maxCommands, type Mark, type ShownCommand } from "../pictures/ring-commands";
 import { isAway, membersOf } from "../ui/labels";
 
@@ -37,6 +37,8 @@ export class RecentCommands {
   #marks = new Map<string, Mark | undefined>();
   /** For each member that is away: its last report, and the highest index that it can have received before it left. */
   #departures = new Map<string, { report: string; leftAt: number }>();
+  /** The first entry that was seen for a waiting write. It may be that of another tab's equal write. */
+  #firstEntries = new WeakMap<WaitingWrite, WriteEntry>();
 
   /** Notes when members leave. It needs all states, also those that a hidden page does not draw. */
   observe({ members }: State): void {
@@ -62,6 +64,28 @@ export class RecentCommands {
     // A hidden page does not read the log, and cannot catch up once its server has stopped.
     if (state.role === "stopped" && state.lastIndex > this.#readUpTo) this.#forget();
     this.#mark(state);
+    for (const write of this.waiting) {
+      const entry = this.#firstEntries.get(write) ?? this.#commands.find((entry) => isEntryOf(write, entry));
+      if (entry) this.#firstEntries.set(write, entry);
+    }
+  }
+
+  /**
+   * Returns the entry that an answered write had in this tab's log before a new leader replaced it, so that the write
+   * was sent again. Returns undefined if this tab has not seen that happen.
+   */
+  async discardedEntry(
+    write: WaitingWrite,
+    result: Omit<Result, "value">,
+    read: ReadLog,
+  ): Promise<LogEntry | undefined> {
+    const first = this.#firstEntries.get(write);
+    if (!first || first.term === result.term) return undefined;
+    // Terms never decrease in a log, so the result's entry also rules out an older one after it.
+    const place = Math.min(first.index, result.index);
+    const [[successor], [final]] = await Promise.all([read(place, place), read(result.index, result.index)]);
+    const isReplaced = successor?.index === place && successor.term > first.term;
+    return isReplaced && final?.write?.id === first.write.id ? first : undefined;
   }
 
   #forget(): void {

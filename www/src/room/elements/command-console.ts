@@ -5,7 +5,7 @@ import { findServer, matchNormalized, parse, type ServerCommand } from "../../ui
 import { h } from "../../ui/dom";
 import { live } from "../live";
 import { cutOff } from "../network";
-import { recentCommands } from "../recent-commands";
+import { recentCommands, type WaitingWrite } from "../recent-commands";
 import { duration, membersOf } from "../../ui/labels";
 import { ownValue } from "../../ui/own";
 import { CommandLine } from "../../ui/command-line";
@@ -44,9 +44,10 @@ export class CommandConsole extends CommandLine {
       return "the help is open; ? opens it, too";
     }
     const respelled = await withStoredSpelling(command),
-      answered = showWhileWaiting(respelled);
+      write = writeOf(respelled),
+      answered = showWhileWaiting(write);
     try {
-      return await run(respelled, began);
+      return await run(respelled, began, write);
     } finally {
       answered();
       live.redraw();
@@ -54,16 +55,20 @@ export class CommandConsole extends CommandLine {
   }
 }
 
-/** Shows a slow write beside this tab's server, until the returned function is called. */
-function showWhileWaiting(command: ServerCommand): () => void {
-  if (!("key" in command) || command.name === "get" || !live.state) return () => {};
-  const write = {
+function writeOf(command: ServerCommand): WaitingWrite | undefined {
+  if (!("key" in command) || command.name === "get" || !live.state) return undefined;
+  return {
     op: command.name,
     key: command.key,
     value: "value" in command ? command.value : "",
     old: "old" in command ? command.old : null,
     after: live.state.lastIndex,
   };
+}
+
+/** Shows a slow write beside this tab's server, until the returned function is called. */
+function showWhileWaiting(write: WaitingWrite | undefined): () => void {
+  if (!write) return () => {};
   const timer = setTimeout(() => {
     recentCommands.waiting.add(write);
     live.redraw();
@@ -87,12 +92,26 @@ async function withStoredSpelling(command: ServerCommand): Promise<ServerCommand
   return { ...command, key, old: matchNormalized(command.old, [value]) };
 }
 
+/**
+ * Explains why a write from the minority side of a partition has taken effect after all, or returns "". The text begins
+ * the answer, because a small console shows only its first line.
+ */
+async function resentText(write: WaitingWrite | undefined, result: Result): Promise<string> {
+  // Reading fails if the server has just stopped.
+  const read = (from: number, to: number) => live.api!.log(from, to).catch(() => []),
+    entry = write && (await recentCommands.discardedEntry(write, result, read));
+  return entry ? "sent again, as its entry was discarded: " : "";
+}
+
 /** Executes a command, and describes the result. */
-async function run(command: ServerCommand, began: number): Promise<string> {
+async function run(command: ServerCommand, began: number, write: WaitingWrite | undefined): Promise<string> {
   const { api, state } = live;
   if (!api || !state) throw new Error("the server in this tab is not up yet");
-  const outcome = (what: string, { index, term }: Result, at = "") =>
-    `${what}  ·  ${at ? `${at} ` : ""}index ${index}, term ${term}, ${duration(performance.now() - began).replace(" ", "\u00a0")}`;
+  const outcome = async (what: string, result: Result, at = "") => {
+    const took = duration(performance.now() - began).replace(" ", "\u00a0"),
+      place = `${at ? `${at} ` : ""}index ${result.index}, term ${result.term}`;
+    return `${await resentText(write, result)}${what}  ·  ${place}, ${took}`;
+  };
   const shown = (value: string | null) => (value === null ? "absent" : JSON.stringify(value));
   switch (command.name) {
     case "put": {
