@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { State } from "../client/api";
-import { openNewRoom, goBack, leftRoom, noteNewRoom, noteRoom } from "./left-room";
+import { openNewRoom, goBack, joinedRoom, leftRoom, noteJoinedRoom, noteNewRoom, noteRoom } from "./left-room";
 import { isClassRoom, noteClassRoom } from "../membership/teacher-room";
 
 const stored = new Map<string, string>();
 const localStorage = {
   getItem: (name: string) => stored.get(name) ?? null,
   setItem: (name: string, value: string) => stored.set(name, value),
+  removeItem: (name: string) => stored.delete(name),
 };
 const location = { hash: "" };
 Object.assign(globalThis, { localStorage, location });
@@ -58,4 +59,21 @@ test("only an address that starts a new room of one's own leaves the previous on
     noteNewRoom();
     assert.equal(leftRoom(room("today"))?.name, left, hash);
   }
+});
+
+test("an address without a room offers the way back to the last room that has admitted this browser", () => {
+  stored.clear();
+  noteClassRoom(room("class"));
+  noteJoinedRoom({ room: room("friends", true), role: "follower" });
+  noteJoinedRoom({ room: room("empty", true), role: "joining" });
+  noteJoinedRoom({ room: room("own"), role: "leader" });
+  noteJoinedRoom({ room: room("class", true), role: "leader" });
+  assert.equal(joinedRoom("")?.link, room("friends").link);
+  assert.equal(joinedRoom("#room=own&key=k"), undefined);
+  location.hash = "#new";
+  noteNewRoom();
+  assert.equal(joinedRoom("")?.name, "friends", "no other room was left");
+  noteRoom(room("own"));
+  noteNewRoom();
+  assert.equal(joinedRoom(""), undefined, "it would hide the way back to the own room");
 });

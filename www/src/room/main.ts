@@ -5,7 +5,7 @@ import { boot } from "./boot";
 import { announceCrash } from "./crashed-servers";
 import { onShortcut } from "../ui/shortcuts";
 import { keepFocus } from "./focus";
-import { noteNewRoom, noteRoom } from "./left-room";
+import { noteJoinedRoom, noteNewRoom, noteRoom } from "./left-room";
 import { live } from "./live";
 import { recentCommands } from "./recent-commands";
 import { BootProgress } from "./elements/boot-progress";
@@ -99,6 +99,13 @@ live.watch(({ room }) => {
   if (!room.guest) noteRoom(room);
   invitation = link;
   history.replaceState(null, "", location.search + new URL(link).hash);
+});
+
+let noted = "";
+live.watch((state) => {
+  const now = `${state.role} ${state.room.link}`;
+  if (now !== noted) noteJoinedRoom(state);
+  noted = now;
 });
 
 // When a tab with a newer version of the page takes over the storage, this tab's server stops, and a reload brings the

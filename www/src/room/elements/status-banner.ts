@@ -4,7 +4,7 @@
 import type { State } from "../../client/api";
 import { button, h, renew, say, set } from "../../ui/dom";
 import { TextDebouncer } from "../debounce";
-import { openNewRoom, goBack, leftRoom } from "../left-room";
+import { enter, openNewRoom, goBack, joinedRoom, leftRoom } from "../left-room";
 import { classPage, isClassRoom } from "../../membership/teacher-room";
 import { live } from "../live";
 import { isPhone, pausedTabsText } from "../phone";
@@ -83,9 +83,13 @@ const greetingDuration = 60_000;
 /** The problems that do not stop the cluster from working. */
 const harmlessProblems = new Set(["signaling", "broadcast", "outdated"]);
 
-/** Returns the button that leads back to the class, or to the previous room. */
+/** This is read while the page loads, because the address then gets the link of the room that is open. */
+const joined = joinedRoom(location.hash);
+
+/** Returns the button that leads back to the class, to a room in which the user was a guest, or to the last one. */
 function wayBackRemedy({ room }: State): readonly [label: string, act: () => void] | undefined {
   if (isClassRoom(room)) return backToClassRemedy;
+  if (joined) return [`Back to room ${joined.name}`, () => enter(joined)];
   const left = leftRoom(room);
   return left && [`Back to room ${left.name}`, () => void hasValues().then((isUsed) => goBack(left, room, isUsed))];
 }

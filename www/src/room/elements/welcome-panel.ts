@@ -5,6 +5,7 @@ import { button, h, set, svg } from "../../ui/dom";
 import { progress } from "../../ui/progress";
 import { at } from "../../ui/site";
 import { openAnotherTab } from "../invitation";
+import { enter, joinedRoom } from "../left-room";
 import { live } from "../live";
 import { isPhone } from "../phone";
 import { beginTour, isFirstVisit } from "../tour";
@@ -32,6 +33,7 @@ export class WelcomePanel extends HTMLElement {
         isPhone() ? "" : h("span", {}, "Or try ", h("a", { href: at("learn/#play") }, "the playground"), "."),
       ),
       h("div", { class: "actions" }, ...this.#buttons()),
+      ...wayBack(),
       h(
         "nav",
         { "aria-label": "Other ways to begin" },
@@ -61,6 +63,14 @@ export class WelcomePanel extends HTMLElement {
     this.remove();
     live.redraw(); // the tour takes over
   }
+}
+
+/** Offers a guest the way back, in place of the banner, which the introduction hides. */
+function wayBack(): HTMLElement[] {
+  const room = joinedRoom(location.hash);
+  if (!room) return [];
+  const back = button(`Back to room ${room.name}`, () => enter(room));
+  return [h("p", {}, "You were a guest in another room. ", back)];
 }
 
 /** Returns a link to the next step of a part. `description` is shown until the part has been started. */
