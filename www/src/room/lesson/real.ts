@@ -349,7 +349,7 @@ export const realLessons: Record<number, RealLesson> = {
       },
       {
         text: "The other side has committed something that this tab's copy lacks. Read x here. What will it answer?",
-        act: { label: "Read x", run: (controls) => controls.get("x") },
+        act: { label: "Read x", run: readPatiently },
         needs: isThisTabCutOff,
         done: isReadWaiting,
       },
@@ -464,6 +464,12 @@ async function writeUnanswered(controls: Controls, now: State): Promise<unknown>
   }
   await partition(controls, now, { slow: 10, groups: [[now.leader]] }); // at ×50, the election would take a minute
   return written;
+}
+
+/** Reads x in slow motion, because at normal speed the read would time out while the user reads the next step. */
+async function readPatiently(controls: Controls, now: State): Promise<unknown> {
+  await controls.teach({ slow: Math.max(10, now.teaching.slow) });
+  return controls.get("x");
 }
 
 /**

@@ -42,6 +42,11 @@ export class LessonTab {
     return this.#calls.size > 0 || this.#consoleWrites.length > 0;
   }
 
+  /** True if a read of the lesson has failed, so that the learner has missed its answer. */
+  get hasLostRead(): boolean {
+    return request("failed", {}).some((name) => name.startsWith("read "));
+  }
+
   /** Presses the lesson's button. The page would show a failure, and so the learner presses again. */
   press(): void {
     this.progress.press(this.#controls).catch(() => {});

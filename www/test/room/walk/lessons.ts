@@ -26,6 +26,10 @@ const moveTime = 1500,
 /** How many states pass before the learner does what a new step says. */
 const readingFrames = 3;
 const maxActions = 30;
+/** In milliseconds of real time: how long a slow learner reads a step. */
+const slowReading = 15_000;
+
+type Move = (run: Run) => void | Promise<void>;
 
 /** What a learner may do instead of what the step says. */
 const moves = {
@@ -42,7 +46,7 @@ const moves = {
     const { preVote, checkQuorum } = run.truth.recorded.teaching;
     run.teach({ preVote: !preVote, checkQuorum: !checkQuorum });
   },
-} satisfies Record<string, (run: Run) => void>;
+} satisfies Record<string, Move>;
 
 class Run {
   readonly tab: LessonTab;
@@ -126,6 +130,13 @@ class Run {
     for (let passed = 0; passed < ms && !isOver() && this.tab.progress.step;) passed += await this.#tick();
   }
 
+  /** Stays at a step for longer than a command waits at normal speed. */
+  async readSlowly(): Promise<void> {
+    const end = this.truth.recorded.now + slowReading;
+    await this.watch(Infinity, () => this.truth.recorded.now >= end);
+    if (this.tab.hasLostRead) this.findings.add("a read times out while the learner reads the next step");
+  }
+
   #obey({ text }: Step): void {
     const { leader, self } = this.truth;
     if (text.includes("In another tab, type")) this.writeElsewhere();
@@ -175,11 +186,11 @@ let runs = 0,
   failures = 0;
 
 /** Takes a lesson, and makes a move when it first shows the given step. */
-async function take(name: string, start: () => Run, step: number, move?: (run: Run) => void): Promise<void> {
+async function take(name: string, start: () => Run, step: number, move?: Move): Promise<void> {
   if (!name.includes(only)) return;
   const run = start();
   if ((await run.obeyUntil(step)) && run.tab.progress.at === step) {
-    move?.(run);
+    await move?.(run);
     await run.watch(moveTime);
   }
   await run.obeyUntil(run.lesson.steps.length);
@@ -197,6 +208,7 @@ for (const lesson of Object.values(realLessons)) {
     for (let step = lesson.steps[0]!.act?.label === "Open another tab" ? 1 : 0; step < lesson.steps.length; step++)
       for (const [what, move] of Object.entries(moves))
         await take(`${lesson.title}, ${role}, step ${step + 1}, ${what}`, start, step, move);
+    await take(`${lesson.title}, ${role}, read slowly`, start, lesson.steps.length - 1, (run) => run.readSlowly());
   }
 }
 console.error(`${runs} runs, of which ${failures} failed.`);
