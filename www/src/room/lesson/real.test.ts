@@ -23,6 +23,7 @@ function room(
     blocked: false,
     stale: false,
     host: "",
+    device: "here",
     term: 2,
     leader: "a",
     commitIndex: 9,
@@ -32,6 +33,7 @@ function room(
   return {
     id: "b",
     name: "b",
+    device: "here",
     role: "follower",
     leader: "a",
     lastIndex: 9,
@@ -82,12 +84,38 @@ test("a partition is healed although a member is offline", () => {
 });
 
 test("a membership change is complete when the new server becomes a standby", () => {
-  assert.equal(done(12, 2, room({ c: { role: "standby", voter: false } })), true);
-  assert.equal(done(12, 2, room({ c: { role: "learner", voter: false } })), false);
+  assert.equal(done(12, 3, room({ c: { role: "standby", voter: false } })), true);
+  assert.equal(done(12, 3, room({ c: { role: "learner", voter: false } })), false);
 });
 
 test("a lesson requires three tabs, not three servers in one tab", () => {
   assert.equal(done(3, 0, room()), true);
   assert.equal(done(3, 0, room({ c: { host: "b" } })), false);
   assert.equal(done(3, 0, room({ c: { reachable: false } })), false);
+});
+
+test("a lesson asks for a new member only if a new tab would become one", async () => {
+  for (const [c, text] of [
+    [{ reachable: false }, /^A new tab first brings back/],
+    [{ host: "b" }, /^A new tab first brings back/],
+    [{ reachable: false, device: "a phone" }, /^Open one more tab/],
+    [{}, /^Open one more tab/],
+  ] as const) {
+    const progress = new LessonProgress(realLessons[12]!.steps),
+      follow = (state: State) => progress.follow(state, { log: async () => [] }, false);
+    await follow(room({}, { slow: 10 }));
+    await follow(room({ c }, { slow: 10 }));
+    assert.match(progress.step!.text, text, JSON.stringify(c));
+    await follow(room({}, { slow: 10 }));
+    assert.match(progress.step!.text, /^Open one more tab/);
+  }
+});
+
+test("a new member that this tab does not reach yet is not taken for a closed one", async () => {
+  const progress = new LessonProgress(realLessons[12]!.steps),
+    grown = room({ c: { role: "learner", voter: false, reachable: false, device: "" } }, { slow: 10 });
+  await progress.follow(room({}, { slow: 10 }), { log: async () => [] }, false);
+  const newcomer = { ...grown.members[2]!, id: "d" };
+  await progress.follow({ ...grown, members: [...room().members, newcomer] }, { log: async () => [] }, false);
+  assert.match(progress.step!.text, /^Open one more tab/);
 });

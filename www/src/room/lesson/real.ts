@@ -4,7 +4,7 @@
 // run only what its steps have checked, and otherwise states the rule of Raft. walk/lessons.ts tests that.
 
 import type { State, Teaching } from "../../client/api";
-import { defaultTeaching, isAway } from "../../ui/labels";
+import { defaultTeaching, isAway, mayReopen } from "../../ui/labels";
 import { lessonIds } from "../../ui/progress";
 import {
   isCutOff,
@@ -398,9 +398,15 @@ export const realLessons: Record<number, RealLesson> = {
     steps: [
       slower(10, "A new server joins in an instant. Slow time down to see how."),
       {
-        text: "Open one more tab of this room. Who decides while the members change: the old ones, or the new ones?",
+        text: "A new tab first brings back a server whose tab was closed. Open a tab for each such server.",
         act: open,
         needs: ({ now }) => !isPartitioned(now),
+        done: (scene) => !lacksTab(scene),
+      },
+      {
+        text: "Open one more tab of this room. Who decides while the members change: the old ones, or the new ones?",
+        act: open,
+        needs: (scene) => !isPartitioned(scene.now) && !lacksTab(scene),
         done: ({ now, then }) => presentMembers(now).some(({ id }) => !hasJoined(then, id)),
       },
       {
@@ -442,9 +448,24 @@ function isPressedAndCut({ now, press }: Scene): boolean {
   return (press === "waiting" || press === "answered") && isPartitioned(now) && reachesQuorum(now, now.id);
 }
 
+/**
+ * Reports whether a member of this browser has no tab of its own, so that a new tab would run it. A server that has
+ * joined during the step does not count, because it may just not be connected to this tab yet.
+ */
+function lacksTab({ now, then }: Scene): boolean {
+  const earlier = now.members.filter(({ id }) => then.members.some((member) => member.id === id));
+  return earlier.some((member) => mayReopen(member, now) && (isAway(member) || member.host !== ""));
+}
+
 /** Reports whether a server has its final place in the cluster. */
 function hasJoined({ members }: State, id: string): boolean {
   return members.some((member) => member.id === id && (member.voter || member.role === "standby"));
+}
+
+/** Reads x in slow motion, because at normal speed the read would time out while the user reads the next step. */
+async function readPatiently(controls: Controls, now: State): Promise<unknown> {
+  await controls.teach({ slow: Math.max(10, now.teaching.slow) });
+  return controls.get("x");
 }
 
 /**
@@ -464,12 +485,6 @@ async function writeUnanswered(controls: Controls, now: State): Promise<unknown>
   }
   await partition(controls, now, { slow: 10, groups: [[now.leader]] }); // at ×50, the election would take a minute
   return written;
-}
-
-/** Reads x in slow motion, because at normal speed the read would time out while the user reads the next step. */
-async function readPatiently(controls: Controls, now: State): Promise<unknown> {
-  await controls.teach({ slow: Math.max(10, now.teaching.slow) });
-  return controls.get("x");
 }
 
 /**

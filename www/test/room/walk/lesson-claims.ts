@@ -20,6 +20,7 @@ export interface StepClaims {
 
 const isPartitioned = ({ recorded }: Truth) => recorded.teaching.groups.length > 0;
 const isCutOff = (truth: Truth, id: string) => isPartitioned(truth) && !truth.isMajority(truth.sideOf(id));
+const hasTab = ({ recorded }: Truth, id: string) => recorded.places[id]?.isExtra === false;
 const own = (truth: Truth) => truth.recorded.servers[truth.self]!;
 const writesOf = (truth: Truth) =>
   truth.ids.flatMap((id) => Object.values(truth.recorded.servers[id]!.writes).map(({ text }) => text));
@@ -137,7 +138,14 @@ const claims: Record<string, StepClaims> = {
       isLeaderReplaced(facts) && (facts.isWaiting || newWrites(facts).some(({ text }) => text.startsWith("sent"))),
   },
   "Without an answer": { event: isHealed },
-  "Open one more tab": { event: ({ now, then }) => now.ids.some((id) => now.runs(id) && !then.voters.includes(id)) },
+  "A new tab first brings back": {
+    event: ({ now }) => now.voters.every((id) => hasTab(now, id)),
+    text: ({ now }) => now.ids.some((id) => !hasTab(now, id)),
+  },
+  "Open one more tab": {
+    event: ({ now, then }) => now.ids.some((id) => now.runs(id) && !then.voters.includes(id)),
+    text: ({ now }) => now.voters.every((id) => hasTab(now, id)),
+  },
   "A new server first copies the log": {
     event: ({ now, then }) => then.ids.every((id) => !then.runs(id) || now.voters.includes(id)),
   },
