@@ -148,9 +148,21 @@ func newLinkIsMadeOnce(t *testing.T, _ *room, tb *tab) {
 		tabraft.newLink = () => (rotations++, gate.then(newLink))
 	}`, nil)
 
+	// On a phone, the opened question scrolls the QR code under the title.
+	tb.view(360, 560, "light")
+	question := invite.button("Did the link reach the wrong people?")
+	question.click()
+	const scrolled = `document.querySelector("tabraft-invite dialog").scrollTop`
+	waitTrue(t, tb, "the dialog to scroll", spreadTimeout, scrolled+" >= 60 || "+scrolled)
+	tb.eval(scrolled+" = 60", nil) // the length of the text decides how far it has gone
+	look(t, tb, "phone")
+	wantWhole(t, tb, "#invite-title")
+	question.click()
+	tb.view(windowWidth, windowHeight, "light")
+
 	var at point
 	click := func() {
-		invite.button("Did the link reach the wrong people?").click()
+		question.click()
 		invite.button("Make a new link").clickWith(func(p point) { at = p; tb.clickAt(p) })
 	}
 	click()
