@@ -138,31 +138,36 @@ func TestCommandsKeepTheirOrder(t *testing.T) {
 
 // A get sees exactly the page's earlier writes, and costs no round trip of its own between small ones.
 func TestAlternatingPutsAndGetsArePipelined(t *testing.T) {
-	const pairs, roundTrip = 200, 40 * time.Millisecond
+	t.Parallel()
 	for _, size := range []int{1, kv.MaxValue - 10} { // the large results would not fit into a session together
-		inRoom(t, func(t *testing.T, w *world) {
-			servers := w.cluster(3)
-			page := w.awaitLeader(servers...)
-			page.must(put("session", "is open"))
-			for _, other := range servers {
-				page.Faults().Set(other.id, node.Fault{Delay: roundTrip, Way: node.WayOut})
-			}
-			value := func(i int) string { return fmt.Sprint(i, strings.Repeat("v", size)) }
-			began := time.Now()
-			var reads []<-chan reply
-			for i := range pairs {
-				page.submit(put("k", value(i)))
-				reads = append(reads, page.submit(get("k")))
-			}
-			for i, ch := range reads {
-				if r := w.awaitReply(ch); r.err != nil || r.Value == nil || *r.Value != value(i) {
-					t.Fatalf("get %d of %d bytes has another value, or fails: %v", i, size, r.err)
-				}
-			}
-			if trips := time.Since(began) / roundTrip; size == 1 && trips > 3 {
-				t.Errorf("%d round trips", trips)
-			}
+		t.Run(fmt.Sprint(size), func(t *testing.T) {
+			inRoom(t, func(t *testing.T, w *world) { alternatePutsAndGets(t, w, size) })
 		})
+	}
+}
+
+func alternatePutsAndGets(t *testing.T, w *world, size int) {
+	const pairs, roundTrip = 200, 40 * time.Millisecond
+	servers := w.cluster(3)
+	page := w.awaitLeader(servers...)
+	page.must(put("session", "is open"))
+	for _, other := range servers {
+		page.Faults().Set(other.id, node.Fault{Delay: roundTrip, Way: node.WayOut})
+	}
+	value := func(i int) string { return fmt.Sprint(i, strings.Repeat("v", size)) }
+	began := time.Now()
+	var reads []<-chan reply
+	for i := range pairs {
+		page.submit(put("k", value(i)))
+		reads = append(reads, page.submit(get("k")))
+	}
+	for i, ch := range reads {
+		if r := w.awaitReply(ch); r.err != nil || r.Value == nil || *r.Value != value(i) {
+			t.Fatalf("get %d of %d bytes has another value, or fails: %v", i, size, r.err)
+		}
+	}
+	if trips := time.Since(began) / roundTrip; size == 1 && trips > 3 {
+		t.Errorf("%d round trips", trips)
 	}
 }
 
