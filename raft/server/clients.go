@@ -51,28 +51,48 @@ func (s *Server) view(ctx context.Context, look func(node.ReadResult)) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	var decided atomic.Bool // set by whichever finishes first, the read or the context
-	done := make(chan error, 1)
-	var panicked any
-	s.node.ReadFunc(0, func(at node.ReadResult, err error) {
-		if !decided.Swap(true) && err == nil {
-			panicked = s.catchPanic(func() { look(at) })
-		}
-		done <- err
-	})
+	v, _ := s.views.Get().(*viewCall)
+	if v == nil {
+		v = s.newViewCall()
+	}
+	v.look = look
+	s.node.ReadFunc(0, v.read)
 	var err error
 	select {
-	case err = <-done:
+	case err = <-v.done:
 	case <-ctx.Done():
-		if !decided.Swap(true) {
-			return ctx.Err()
+		if !v.decided.Swap(true) {
+			return ctx.Err() // v is not reused, because the read still has it
 		}
-		err = <-done
+		err = <-v.done
 	}
-	if panicked != nil {
-		panic(panicked)
+	if v.panicked != nil {
+		panic(v.panicked)
 	}
+	v.look = nil
+	v.decided.Store(false)
+	s.views.Put(v)
 	return err
+}
+
+// viewCall is the state of one call of view. It is reused, because allocating it would be much of a read's cost.
+type viewCall struct {
+	look     func(node.ReadResult)
+	read     func(node.ReadResult, error)
+	decided  atomic.Bool // set by whichever finishes first, the read or the context
+	done     chan error
+	panicked any
+}
+
+func (s *Server) newViewCall() *viewCall {
+	v := &viewCall{done: make(chan error, 1)}
+	v.read = func(at node.ReadResult, err error) {
+		if !v.decided.Swap(true) && err == nil {
+			v.panicked = s.catchPanic(func() { v.look(at) })
+		}
+		v.done <- err
+	}
+	return v
 }
 
 // catchPanic calls f, and returns the value with which it panicked, or nil. It logs the stack, because a new panic on

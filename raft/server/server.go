@@ -19,6 +19,7 @@ import (
 
 // Server is a running server. Its methods may be called from any goroutine.
 type Server struct {
+	views        sync.Pool // of *viewCall
 	node         *node.Node
 	dir          string
 	machine      StateMachine

@@ -2,6 +2,7 @@ package tlsnet
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"net"
 	"slices"
@@ -16,8 +17,10 @@ const (
 	// maxWaiting bounds the frames that wait for a peer, in bytes. Send refuses a frame that would exceed it,
 	// unless no other frame waits. It has room for all that a leader of package server keeps in flight.
 	maxWaiting = 16 << 20
-	// writeBuffer is the maximum number of queued bytes that are encrypted and sent in one write.
-	writeBuffer  = 64 << 10
+	// writeBuffer is the size of a TLS record.
+	writeBuffer = 16 << 10
+	// maxDirect is the largest frame for which no other goroutine is woken, to write it or to process it.
+	maxDirect    = 2 << 10
 	pingInterval = time.Second
 	// ioTimeout is how long one read or write may take. Pings keep an idle connection from timing out.
 	ioTimeout = 5 * time.Second
@@ -30,7 +33,7 @@ type link struct {
 	peer   raft.ID
 	dialer raft.ID // the server that dialed
 	conn   net.Conn
-	raw    net.Conn      // the connection below TLS, which closes without waiting
+	raw    *socket       // the connection below TLS, which closes without waiting
 	ended  chan struct{} // closed when the node was told that the connection has ended
 	// hello is the peer's first storage report. displaces is set if the node prefers it to a machine with the same id.
 	hello     string
@@ -40,6 +43,8 @@ type link struct {
 	wake     chan struct{} // signals that there is data to write
 	pingNow  chan struct{} // signals that a ping is to be sent early
 	mu       sync.Mutex
+	w        *bufio.Writer // writes to conn; it belongs to the writer, except while idle is set
+	idle     bool          // the writer has written everything, and waits
 	frames   [][]byte
 	waiting  int             // total bytes of the queued frames
 	pong     bool            // the peer is waiting for a pong
@@ -47,19 +52,27 @@ type link struct {
 	trips    []time.Duration // the latest round-trip times, at most rttSamples
 }
 
-func newLink(peer, caller raft.ID, conn, raw net.Conn) *link {
+func newLink(peer, caller raft.ID, conn net.Conn, raw *socket) *link {
 	return &link{
-		peer: peer, dialer: caller, conn: conn, raw: raw, contested: make(chan struct{}, 1),
-		ended: make(chan struct{}), wake: make(chan struct{}, 1), pingNow: make(chan struct{}, 1),
+		peer: peer, dialer: caller, conn: conn, raw: raw, w: bufio.NewWriterSize(conn, writeBuffer),
+		contested: make(chan struct{}, 1),
+		ended:     make(chan struct{}), wake: make(chan struct{}, 1), pingNow: make(chan struct{}, 1),
 	}
 }
 
-// send queues a frame, or returns false.
+// send writes or queues a frame, or returns false. It never waits for the peer.
 func (l *link) send(frame []byte) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.waiting > 0 && l.waiting+len(frame) > maxWaiting {
 		return false
+	}
+	if l.idle && len(l.frames) == 0 && len(frame) <= maxDirect {
+		_ = writeRecord(l.w, kindFrame, frame) // Flush repeats the error, also to the writer
+		if l.idle = l.w.Flush() == nil && l.raw.tryFlush(); !l.idle {
+			signal(l.wake)
+		}
+		return true
 	}
 	l.frames = append(l.frames, frame)
 	l.waiting += len(frame)
@@ -77,7 +90,7 @@ func signal(c chan<- struct{}) {
 // write sends the queued frames until ctx ends, and then flushes the queue, because a leader's last frame may be the
 // TimeoutNow that hands over leadership.
 func (l *link) write(ctx context.Context, report func() string) {
-	w := bufio.NewWriterSize(l.conn, writeBuffer)
+	w := l.w
 	ping := time.NewTimer(0)
 	defer ping.Stop()
 	var err error
@@ -92,30 +105,34 @@ func (l *link) write(ctx context.Context, report func() string) {
 			ping.Reset(pingInterval)
 			due = true
 		}
+		frames, pong := l.take()
 		if due && l.beginPing() { // otherwise the ping is sent after the pong arrives
 			due = false
 			err = writeRecord(w, kindPing, []byte(report()))
 		}
-		frames, pong := l.take()
 		if pong && err == nil {
 			err = writeRecord(w, kindPong, nil)
 		}
 		for _, frame := range frames {
 			if err == nil {
-				err = writeRecord(w, kindFrame, frame)
+				err = cmp.Or(writeRecord(w, kindFrame, frame), l.raw.flush(socketBuffer))
 			}
 		}
 		if err == nil {
-			err = w.Flush()
+			err = cmp.Or(w.Flush(), l.raw.flush(1))
 		}
+		l.mu.Lock()
+		l.idle = err == nil && !last
+		l.mu.Unlock()
 	}
 }
 
+// take returns what is queued, and gives w back to the writer.
 func (l *link) take() (frames [][]byte, pong bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	frames, pong = l.frames, l.pong
-	l.frames, l.waiting, l.pong = nil, 0, false
+	l.frames, l.waiting, l.pong, l.idle = nil, 0, false, false
 	return frames, pong
 }
 
@@ -141,7 +158,11 @@ func (l *link) read(n *node.Node, takeReport func(string) error) error {
 		}
 		switch k {
 		case kindFrame:
-			n.Deliver(l.peer, body)
+			if len(body) <= maxDirect && r.Buffered() == 0 {
+				n.DeliverNow(l.peer, body)
+			} else {
+				n.Deliver(l.peer, body)
+			}
 		case kindPing:
 			if err := takeReport(string(body)); err != nil {
 				return err
@@ -178,21 +199,4 @@ func (l *link) roundTrip() time.Duration {
 		return 0
 	}
 	return slices.Min(l.trips)
-}
-
-// deadlineConn is a connection on which each read or write times out after ioTimeout.
-type deadlineConn struct{ net.Conn }
-
-func (p deadlineConn) Read(b []byte) (int, error) {
-	if err := p.SetReadDeadline(time.Now().Add(ioTimeout)); err != nil {
-		return 0, err
-	}
-	return p.Conn.Read(b)
-}
-
-func (p deadlineConn) Write(b []byte) (int, error) {
-	if err := p.SetWriteDeadline(time.Now().Add(ioTimeout)); err != nil {
-		return 0, err
-	}
-	return p.Conn.Write(b)
 }

@@ -273,7 +273,8 @@ func (t *Transport) handshake(raw net.Conn, to raft.ID) (_ *link, err error) {
 			raw.Close()
 		}
 	}()
-	conn := t.secure(deadlineConn{raw}, to)
+	below := newSocket(raw)
+	conn := t.secure(below, to)
 	var is hello
 	if to != raft.None {
 		err = t.hello(conn, to)
@@ -289,7 +290,7 @@ func (t *Transport) handshake(raw net.Conn, to raft.ID) (_ *link, err error) {
 	case is.from == t.cfg.ID || is.from == raft.None:
 		return nil, errors.New("another server has this one's id")
 	}
-	l := newLink(is.from, t.cfg.ID, conn, raw)
+	l := newLink(is.from, t.cfg.ID, conn, below)
 	l.hello = is.report
 	if to == raft.None {
 		l.dialer = is.from
@@ -328,6 +329,7 @@ func (t *Transport) serve(l *link) {
 	}
 	t.cfg.Logger.Info("tlsnet: connected", "server", uint64(l.peer), "address", l.conn.RemoteAddr())
 	ctx, cancel := context.WithCancel(t.ctx)
+	l.raw.buffer()
 	var writer sync.WaitGroup
 	writer.Go(func() {
 		l.write(ctx, func() string { return t.node.StorageReport(raft.None) })

@@ -180,7 +180,7 @@ func TestLastFrameIsSent(t *testing.T) {
 	end()
 	for range 20 { // repeated, because select chooses at random
 		a, b := net.Pipe()
-		l := newLink(2, 1, tls.Client(a, client), a)
+		l := newLink(2, 1, tls.Client(a, client), newSocket(a))
 		l.send([]byte("last"))
 		go func() {
 			l.write(over, func() string { return "" })

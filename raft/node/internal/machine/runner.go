@@ -65,7 +65,8 @@ type Runner struct {
 
 	// Only the Runner's goroutine uses these fields.
 	applier
-	batch []Outcome // reused buffer for the entries of one call
+	spareCalls []func(Position, error) // reused buffer for calls
+	batch      []Outcome               // reused buffer for the entries of one call
 }
 
 // Run starts a Runner.
@@ -205,7 +206,7 @@ func (r *Runner) run() {
 // which work releases meanwhile.
 func (r *Runner) work() (now time.Duration, hasOutcomes bool) {
 	calls, snapshot := r.calls, r.restores
-	r.calls, r.restores = nil, nil
+	r.calls, r.restores = r.spareCalls, nil
 	if snapshot == nil {
 		r.takeBatch()
 	}
@@ -213,6 +214,8 @@ func (r *Runner) work() (now time.Duration, hasOutcomes bool) {
 	for _, f := range calls {
 		f(r.at, nil)
 	}
+	clear(calls)
+	r.spareCalls = calls[:0]
 	var err error
 	if hasOutcomes = snapshot != nil || len(r.batch) > 0; hasOutcomes {
 		err = r.awaitLeader()

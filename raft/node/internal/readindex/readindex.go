@@ -44,6 +44,7 @@ type Tracker[R any] struct {
 	fresh      []read[R]   // reads that have no ticket yet
 	unanswered []ticket[R] // tickets that wait for the core, in the order of their numbers
 	granted    []ticket[R] // tickets that wait for the state machine
+	spare      []read[R]   // an empty slice for the next fresh reads
 	count      int         // total number of reads in the three lists
 	// leader and term were current at the last request to the core, and asked is the time of that request.
 	leader  raft.ID
@@ -101,7 +102,7 @@ func (t *Tracker[R]) Submit(now time.Duration, core Core, retryAfter time.Durati
 	t.leader, t.term, t.asked = v.Leader, v.Term, now
 	if len(t.fresh) > 0 {
 		t.unanswered = append(t.unanswered, ticket[R]{number: number, reads: t.fresh})
-		t.fresh = nil
+		t.fresh, t.spare = t.spare, nil
 	}
 }
 
@@ -130,6 +131,8 @@ func (t *Tracker[R]) Serve(applied uint64, serve func(R)) {
 		for _, r := range ticket.reads {
 			serve(r.value)
 		}
+		clear(ticket.reads)
+		t.spare = ticket.reads[:0]
 	}
 }
 
