@@ -4,12 +4,16 @@ import (
 	"time"
 
 	"tabraft/raft/bench/load/replica"
+	"tabraft/raft/testkit/ratio"
 )
 
 // recovery.go: how soon the clusters of server.go recover from kill -9, with their default timeouts.
 
+// missedCommands is how many large commands a follower has to catch up on.
+const missedCommands = 5 << 10
+
 // recoveries are the names of the durations that measureRecovery returns.
-var recoveries = [...]string{"server/catch-up of 320 MB", "server/restart", "server/failover"}
+var recoveries = [...]string{"server/catch-up of 320 MiB", "server/restart", "server/failover"}
 
 func benchRecovery(s *session) error {
 	programs, names, err := s.buildServers()
@@ -20,10 +24,10 @@ func benchRecovery(s *session) error {
 	for i := range rates {
 		rates[i] = make([][]float64, len(programs))
 	}
-	for round := range s.serverRounds() {
+	for round := range min(s.serverRounds(), ratio.MinRounds) {
 		for _, j := range turns(round, len(programs)) {
 			c := s.startCluster(programs[j], setting{})
-			for i, took := range measureRecovery(c, bulkCommands) {
+			for i, took := range measureRecovery(c, missedCommands) {
 				rates[i][j] = append(rates[i][j], 1/took.Seconds())
 			}
 			if err := c.close(); err != nil {

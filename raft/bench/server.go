@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"tabraft/raft/bench/load/replica"
+	"tabraft/raft/testkit/ratio"
 )
 
 // server.go: compares tabraft's package server with hashicorp/raft, which uses raft-wal as its storage. Each server is
@@ -37,8 +38,8 @@ func reads(name string, op replica.Op, clients int) serverCase {
 	return serverCase{fmt.Sprint(name, "/", clients), replica.Request{Op: op, Clients: clients, Millis: 500}}
 }
 
-// bulkCommands is a round's volume of large commands, 320 MB. Each of tabraft's servers takes about one snapshot in it.
-const bulkCommands = 5 << 10
+// bulkCommands is a round's volume of large commands, 640 MiB. Each of tabraft's servers takes about one snapshot in it.
+const bulkCommands = 10 << 10
 
 func bulkWrites(clients int) serverCase {
 	c := writes("server/64KB", clients, bulkValue)
@@ -69,7 +70,7 @@ func benchReads(s *session) error {
 func benchBulk(s *session) error {
 	var err error
 	for _, clients := range []int{1, 128} { // one at a time, because the rival's log grows by gigabytes
-		err = errors.Join(err, s.compareServers("Commits of 64 KB per second, until all servers have finished 320 MB.",
+		err = errors.Join(err, s.compareServers("Commits of 64 KB per second, until all servers have finished 640 MiB.",
 			setting{}, []serverCase{bulkWrites(clients)}))
 	}
 	return err
@@ -171,7 +172,11 @@ func (s *session) measureServers(programs []string, set setting, cases []serverC
 	for _, program := range programs {
 		clusters = append(clusters, s.startCluster(program, set))
 	}
-	for round := range 1 + s.serverRounds() { // the first round is a warm-up
+	rounds := s.serverRounds()
+	if cases[0].request.Calls > 0 { // a fixed volume takes long, and varies little
+		rounds = min(rounds, ratio.MinRounds)
+	}
+	for round := range 1 + rounds { // the first round is a warm-up
 		for i, load := range cases {
 			for _, j := range turns(round, len(clusters)) {
 				c := clusters[j]

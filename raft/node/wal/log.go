@@ -23,8 +23,8 @@ const (
 	maxPayload = MaxSnapshot + MaxPending
 	// SpaceNeeded is how many bytes must be free before a server resumes after its disk was full.
 	SpaceNeeded = 2 << 20
-	// keepBuffer is the largest buffer kept for the next record, in bytes.
-	keepBuffer = 4 << 20
+	// keepBuffer is the largest buffer kept for the next record, in bytes. Bulk writes make records of about 8 MB.
+	keepBuffer = 12 << 20
 )
 
 var (
