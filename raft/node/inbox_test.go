@@ -1,6 +1,12 @@
 package node
 
-import "testing"
+import (
+	"testing"
+	"testing/synctest"
+
+	"tabraft/raft"
+	"tabraft/raft/wire"
+)
 
 // A dropped frame would stall a distant follower until the leader takes it for lost.
 func TestInboxHoldsALeadersWholeWindow(t *testing.T) {
@@ -14,4 +20,27 @@ func TestInboxHoldsALeadersWholeWindow(t *testing.T) {
 	if b.bytes <= window || b.bytes >= maxInboxBytes {
 		t.Errorf("it keeps %d bytes of one peer", b.bytes)
 	}
+}
+
+// A frame's round runs within DeliverNow, and none does after a stop.
+func TestDeliverNowRunsTheRoundItself(t *testing.T) {
+	withCluster(t, func(t *testing.T, c *cluster) {
+		c.three()
+		n := c.leader().Node
+		inTerm := func(term uint64) []byte {
+			return wire.AppendRaft(nil, n.Status().Cluster, []raft.Message{
+				{Type: raft.AppendEntries, From: n.cfg.ID%3 + 1, To: n.cfg.ID, Term: term},
+			})
+		}
+		frame := inTerm(100)
+		synctest.Wait()
+		if n.DeliverNow(n.cfg.ID%3+1, frame); n.core.View().Term != 100 {
+			t.Errorf("the term is %d", n.core.View().Term)
+		}
+		frame = inTerm(200)
+		n.Stop()
+		if n.DeliverNow(n.cfg.ID%3+1, frame); n.core.View().Term == 200 {
+			t.Error("a stopped server has processed a frame")
+		}
+	})
 }

@@ -106,6 +106,31 @@ func (c *workerCluster) large() {
 	}
 }
 
+// Only a Streamer's log is not kept in memory, so only that may grow far beyond the snapshot.
+func TestStreamerIsSnapshottedLessOften(t *testing.T) {
+	for stream, factor := range map[bool]int{false: 1, true: logPerSnapshot} {
+		t.Run(fmt.Sprint("stream=", stream), func(t *testing.T) {
+			withWorkers(t, func(t *testing.T, c *workerCluster) {
+				c.stream = stream
+				c.configure = func(cfg *Config) { cfg.SnapshotBytes = 1000 }
+				c.three()
+				c.large()
+				n := c.leader().Node
+				n.mu.Lock()
+				defer n.mu.Unlock()
+				size, due := n.snapshots.size, n.snapshots.due
+				if size < 1000 || due < factor*size || due > factor*size*3/2 {
+					t.Errorf("after a snapshot of %d bytes, the next is due after %d", size, due)
+				}
+				const huge = 1 << 30
+				if n.executor.(*worker).planAfter(huge); n.snapshots.due > (huge+maxExtraLog)*3/2 {
+					t.Errorf("the log of a large state may grow to %d bytes", n.snapshots.due)
+				}
+			})
+		})
+	}
+}
+
 func TestStreamedSnapshotHasNoSizeLimitAndReachesNewServers(t *testing.T) {
 	withWorkers(t, func(t *testing.T, c *workerCluster) {
 		c.stream = true
