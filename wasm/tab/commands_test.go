@@ -171,6 +171,28 @@ func alternatePutsAndGets(t *testing.T, w *world, size int) {
 	}
 }
 
+// GetAll is a get without a key, and an End has no key either. That must not relate them.
+func TestGetAllBehindEveryKindOfCommand(t *testing.T) {
+	inRoom(t, func(t *testing.T, w *world) {
+		page := w.awaitLeader(w.cluster(3)...)
+		page.must(putEphemeral("session", "is open"))
+		page.must(kv.Command{Op: kv.Append, Key: "log", Value: "v"})
+		for _, c := range []kv.Command{
+			put("k", "v"), get("k"), putEphemeral("k", "v"), {Op: kv.CAS, Key: "k", Old: "v", Value: "w"},
+			{Op: kv.Delete, Key: "k"}, {Op: kv.Append, Key: "log", Value: "v"}, {Op: kv.End, Owner: "another"},
+		} {
+			for _, keys := range [][]string{nil, {"k"}} {
+				first, read := page.submit(c), make(chan reply, 1)
+				page.GetAll(keys, "log", func(v Values, err *node.Failure) { read <- reply{v.Result, err} })
+				w.awaitReply(first)
+				if r := w.awaitReply(read); r.err != nil {
+					t.Errorf("GetAll(%q) behind %v: %v", keys, c.Op, r.err)
+				}
+			}
+		}
+	})
+}
+
 // A get that has gone through the log fails like any other.
 func TestGetIsNeverUncertain(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {

@@ -89,7 +89,7 @@ func (c *queuedCommand) isLarge() bool {
 
 // keys yields the keys that the command reads or writes.
 func (c *queuedCommand) keys(yield func(string) bool) {
-	if c.Op == kv.Get && c.Key == "" {
+	if c.Op != kv.Update && c.Key == "" { // an End, or the get of GetAll
 		slices.Values(c.reads)(yield)
 		return
 	}
