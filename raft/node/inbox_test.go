@@ -34,12 +34,14 @@ func TestDeliverNowRunsTheRoundItself(t *testing.T) {
 		}
 		frame := inTerm(100)
 		synctest.Wait()
-		if n.DeliverNow(n.cfg.ID%3+1, frame); n.core.View().Term != 100 {
+		n.DeliverNow(n.cfg.ID%3+1, frame)
+		if n.core.View().Term != 100 {
 			t.Errorf("the term is %d", n.core.View().Term)
 		}
 		frame = inTerm(200)
 		n.Stop()
-		if n.DeliverNow(n.cfg.ID%3+1, frame); n.core.View().Term == 200 {
+		n.DeliverNow(n.cfg.ID%3+1, frame)
+		if n.core.View().Term == 200 {
 			t.Error("a stopped server has processed a frame")
 		}
 	})

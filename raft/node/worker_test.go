@@ -123,7 +123,8 @@ func TestStreamerIsSnapshottedLessOften(t *testing.T) {
 					t.Errorf("after a snapshot of %d bytes, the next is due after %d", size, due)
 				}
 				const huge = 1 << 30
-				if n.executor.(*worker).planAfter(huge); n.snapshots.due > (huge+maxExtraLog)*3/2 {
+				n.executor.(*worker).planAfter(huge)
+				if n.snapshots.due > (huge+maxExtraLog)*3/2 {
 					t.Errorf("the log of a large state may grow to %d bytes", n.snapshots.due)
 				}
 			})
