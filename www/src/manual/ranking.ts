@@ -7,6 +7,9 @@ const stopWords = new Set(
   you`.split(/\s+/),
 );
 
+/** What may stand between two words of a phrase. A query has lost its stop words, as in "disk is full". */
+const betweenWords = `.{1,3}(?:(?:${[...stopWords].join("|")}) )?`;
+
 /** Words with which people ask for a limit. The manual calls it that, so they match "limit" too. */
 const wordsForLimit = new Set("max maximum most many much large largest big size long".split(" "));
 
@@ -59,7 +62,7 @@ export function rank(sections: Section[], patterns: RegExp[]): Section[] {
       if (weight) result.score += (rarity * weight) / (weight + saturation);
     });
   }
-  const words = patterns.map(({ source }) => source).join(".{1,3}"),
+  const words = patterns.map(({ source }) => source).join(betweenWords),
     phrase = new RegExp(words, "iu"),
     title = new RegExp(`^${words}$`, "iu");
   for (const result of results) {
