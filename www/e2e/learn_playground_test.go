@@ -179,7 +179,7 @@ func TestLectureOnFigure8(t *testing.T) {
 	tb.find(".inspectors .state-table").wantText("matchIndex")
 	tb.find(`cluster-logs .cells [data-mark="nextIndex"]`).wantCount(4)
 	tb.chooseFor(1, "Send heartbeats")
-	tb.find("cluster-ring .message").nth(0).wantVisible()
+	tb.find("cluster-ring .message:not([data-lost])").wantCount(4)
 	tb.press("m")
 	tb.press(kb.Escape)
 	tb.find(".inspectors p:has(code)").wantText(" ms: term=4 prevLogIndex=")
