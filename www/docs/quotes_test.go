@@ -70,8 +70,8 @@ func TestREADMEQuotesTheManualsFigures(t *testing.T) {
 		{"| Commit latency*| # ms | # ms", benchmarks, "| Commit latency on the leader*| # /*ms |*| # /*ms |"},
 		{"closing the leader | # ms |", benchmarks, "| Tab closed |*|\n| The same in new tabs | # ms |"},
 		{"timeout of # to # ms", benchmarks, "timeout of # to # ms"},
-		{"# in flight | #/s | #/s", benchmarks, "| 1 |*|*|*|\n| Commits of 100 bytes | # | #/s | #/s |"},
-		{"of # KB, with # in flight | #/s | #/s", benchmarks, "|*| 1 |*|*|*|\n| Commits of # KB | # | #/s | #/s |"},
+		{"# in flight | #/s | # times", benchmarks, "| 1 |*|*|\n| Commits of 100 bytes | # | #/s | # "},
+		{"of # KB, with # in flight | #/s | # times", benchmarks, "|*| 1 |*|*|\n| Commits of # KB | # | #/s | # "},
 		{"downloads # MB", benchmarks, "# MB with gzip"},
 	} {
 		quoted := findFigures(t, "README.md", rest, c.readme)

@@ -14,8 +14,11 @@
 // Otherwise the records are in IndexedDB, under consecutive numbers, and are never overwritten. A tab takes a server
 // over by adding the next number. This fences off the previous tab in case that tab was only suspended: a save requires
 // that the tab's last record is still the last one. So its next save fails, and the tab rejoins as a new server. A read
-// meets the same fence in records.CheckOwner. To make takeovers rare, a tab first asks which servers are running
-// (claims_js.go).
+// meets the same fence in records.CheckOwner. To make takeovers rare, a tab first asks which servers are running, and
+// waits five seconds for an answer, or one second over plain HTTP (claims_js.go). A tab that is suspended in the middle
+// of a transaction keeps its log until it resumes or is closed, or until the browser aborts the transaction.
+//
+// With either backend, a server deletes old data only after its replacement is stored.
 //
 // A page can also run the servers of closed tabs, each in a Worker with its own Disk. The Worker keeps such an extra
 // server until a tab requests it (extras_js.go).

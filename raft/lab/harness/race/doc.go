@@ -30,6 +30,17 @@
 //   - Each operation on a channel orders in both directions.
 //   - A new goroutine may continue the counter of one that has ended.
 //
+// So it misses the races that these happened to order. It also misses:
+//
+//   - an atomic operation that races with a plain access;
+//   - the copy of a struct that a method with a value receiver makes, such as func (rf Raft) lastIndex();
+//   - accesses inside Go's libraries, such as those to a shared rand.Rand or printing a slice's elements, except the
+//     encoding of RPCs and of saved state;
+//   - accesses to the middle of a slice of more than 16 elements, by copy, append or an RPC.
+//
+// Package races refuses code that uses unsafe, finalizers, pipes, channels through reflect, a generic function that
+// synchronizes, such as sync.OnceValue, or a lock from another module. The result is then "not checked".
+//
 // The tables hold real pointers. So watched memory is on the heap, and is neither moved nor reused.
 //
 //	goroutine.go  vector clocks, and how a goroutine begins and ends
