@@ -50,6 +50,9 @@ type Status struct {
 	LeaseUntil time.Duration
 	// Timeout is the length of the whole wait that ends at Deadline.
 	Timeout time.Duration
+	// MayCampaign is set if the server starts an election when its timeout expires. That includes a server whose
+	// removal is not committed yet.
+	MayCampaign bool
 	// Progress is the leader's state for each other server, ordered by id.
 	Progress []ProgressStatus
 }
@@ -111,6 +114,7 @@ func (c *Core) Status() Status {
 		View: c.View(), ID: c.cfg.ID, LastApplied: c.lastApplied,
 		DurableIndex: c.saves.durableIndex, FirstIndex: c.FirstIndex(), Configuration: *c.Configuration(),
 		Votes: maps.Clone(c.votes), Timeout: max(c.electionTimeout, c.electionDeadline-c.now),
+		MayCampaign: c.mayCampaign(),
 	}
 	if c.snapshot != nil {
 		s.SnapshotTerm = c.snapshot.Term

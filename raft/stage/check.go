@@ -60,8 +60,8 @@ func (w *World) fail(rule int, h *host, format string, args ...any) {
 	panic(&Broken{rules[rule].name, fmt.Sprintf(format, args...), h.id})
 }
 
-// committedEntry is a committed entry, with the term of the leader that committed it. state is a hash of the log up to
-// this entry, and stands in for the state machine's state.
+// committedEntry is a committed entry, with the lowest term in which a leader has committed it. state is a hash of the
+// log up to this entry, and stands in for the state machine's state.
 type committedEntry struct {
 	raft.Entry
 	committedIn uint64
@@ -256,10 +256,15 @@ func (w *World) checkCommit(h *host, was *checkedState) {
 	for i := max(was.CommitIndex, log.base) + 1; i <= h.seen.CommitIndex; i++ {
 		e := *log.at(i)
 		if i <= w.committed() {
-			if f := w.commits[i-1]; !sameEntry(e, f.Entry) {
+			f := &w.commits[i-1]
+			if !sameEntry(e, f.Entry) {
 				w.proof = []eventRef{f.eventRef, w.mark(`"commitIndex"`)}
 				w.fail(ruleMachine, h, "S%d applies entry %d of term %d, where others have applied that of term "+
 					"%d", h.id, i, e.Term, f.Term)
+			}
+			if h.seen.Term < f.committedIn { // an old leader commits after a later one
+				f.committedIn, f.eventRef = h.seen.Term, w.mark(`"commitIndex"`)
+				w.checkLaterLeaders(h, *f)
 			}
 			continue
 		}

@@ -39,6 +39,7 @@ type page struct {
 	Shared                      bool
 	Step                        pageAction
 	Lights                      []struct{ Holds bool }
+	Quorums                     []struct{ Voters int }
 	Playground                  struct {
 		Extensions   []struct{ Name string }
 		ServerMoves  [][]pageAction

@@ -346,16 +346,20 @@ func (w *World) displayState(h *host) displayedState {
 		is.role, is.votes = was.role, was.votes
 	}
 	is.commit, is.applied, is.first, is.log = h.seen.CommitIndex, h.seen.applied, h.seen.log.base+1, h.seen.log
-	is.timer = "election"
-	if s.Role == raft.Leader {
+	switch {
+	case s.Role == raft.Leader:
 		is.timer = "heartbeat"
+	case s.MayCampaign:
+		is.timer = "election"
+	default:
+		is.timer = ""
 	}
 	is.timeout, is.timerEnd = s.Timeout, w.at+s.Deadline-h.now
 	return is
 }
 
 func (is *displayedState) timerText() string {
-	if is.timer == "" || is.role == "learner" || is.role == "nonmember" {
+	if is.timer == "" {
 		return "null"
 	}
 	o := object{'{'}

@@ -54,6 +54,12 @@ func (w *World) label(a args) (what string, server raft.ID) {
 	case "configure":
 		return "settings changed", raft.None
 	case "partition":
+		if len(a.words) < 2 {
+			return "all servers reconnected", raft.None
+		}
+		if len(w.cutLinks) > 0 {
+			return "partition changed", raft.None
+		}
 		return "network partitioned", raft.None
 	case "read":
 		return "read sent to S" + of, server

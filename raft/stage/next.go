@@ -85,7 +85,11 @@ func (w *World) jointTallies() (before, after tally) {
 	if leader == nil {
 		return before, after
 	}
-	for _, e := range leader.seen.log.entries {
+	var entries []raft.Entry
+	for _, compacted := range w.commits[:min(leader.seen.log.base, w.committed())] {
+		entries = append(entries, compacted.Entry)
+	}
+	for _, e := range append(entries, leader.seen.log.entries...) {
 		if e.Kind != raft.EntryConfiguration {
 			continue
 		}

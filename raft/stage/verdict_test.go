@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft"
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
@@ -28,6 +29,7 @@ type drawnServer struct {
 	Role, Snapshot                string
 	Term, CommitIndex, FirstIndex int
 	Log                           []drawnEntry
+	Timer                         *struct{}
 }
 
 // at returns the entry at an index, and whether the server has it in its log.
@@ -52,7 +54,7 @@ type drawnLeader struct {
 
 type drawnCommit struct {
 	drawnEntry
-	inTerm int
+	inTerm int // the lowest term in which a server has committed it
 }
 
 // observer replays events, and collects the names of the properties that the history violates.
@@ -171,6 +173,7 @@ func (o *observer) judgeCommits(s drawnServer) {
 			if entry != o.commits[index-1].drawnEntry {
 				o.violated["State Machine Safety"] = true
 			}
+			o.commits[index-1].inTerm = min(o.commits[index-1].inTerm, s.Term)
 			continue
 		}
 		o.commits = append(o.commits, drawnCommit{entry, s.Term})
@@ -254,10 +257,31 @@ func (o *observer) judgeLabels(w *World, before []drawnServer, wasCut map[link]b
 			"is a learner":       s.Up && s.Role == "learner" && !slices.Contains(h.seen.conf.Learners, h.id),
 			"is no member":       s.Up && s.Role == "nonmember" && slices.Contains(h.seen.conf.Members(), h.id),
 			"has a snapshot":     s.Up && s.FirstIndex > 1 && h.core.Snapshot() == nil,
+			"has no timer":       s.Up && s.Timer == nil && w.campaignsAtTimeout(h.id),
 		} {
 			if isFalse {
 				o.falsehoods = append(o.falsehoods, fmt.Sprintf("it is false that S%d %s", h.id, claim))
 			}
+		}
+	}
+}
+
+// campaignsAtTimeout lets the election timeout of a copy of a server expire.
+func (w *World) campaignsAtTimeout(id raft.ID) bool {
+	h := w.fork().host(id)
+	h.core.Campaign(h.now)
+	return h.core.View().Role != raft.Follower
+}
+
+// judgeNotes compares the note on the last move, and the meters of joint consensus, with the links and the leader.
+func (o *observer) judgeNotes(w *World, shown page) {
+	if strings.Contains(w.did, "partition") && len(w.cutLinks) == 0 {
+		o.falsehoods = append(o.falsehoods, fmt.Sprintf("the note is %q, but no link is cut", w.did))
+	}
+	if meters := shown.Quorums; len(meters) > 0 && w.broken == nil {
+		conf := w.currentLeader().core.Configuration()
+		if meters[0].Voters != len(conf.Outgoing) || meters[1].Voters != len(conf.Voters) {
+			o.falsehoods = append(o.falsehoods, fmt.Sprintf("the meters count %v voters in %s", meters, conf))
 		}
 	}
 }
@@ -273,6 +297,7 @@ func (l *learner) observed(o *observer, act func()) bool {
 	o.follow(l.story.events)
 	o.judgeClients()
 	o.judgeLabels(l.story.World, before, wasCut)
+	o.judgeNotes(l.story.World, l.page)
 	switch broken := l.story.broken; {
 	case len(o.falsehoods) > 0:
 		l.failf("%s", o.falsehoods[0])
@@ -314,6 +339,17 @@ func TestVerdictInRareSituations(t *testing.T) {
 	const figure8 = "cut 3, cut 4, cut 5, ask 1 1 x=1, play 30ms, crash 1, heal, tick 5, until leads 5, cut 5, " +
 		"restart 1, play 20ms, tick 1, tick 1, until stores 3 x=1, cut 4, deliver from=3, cut 1, play 20ms, " +
 		"heal 4, heal 5, crash 5, restart 5, tick 5, tick 5, until leads 5, "
+	// S1 commits in term 2 only after S5 has led term 3 without the entry, and S2 has committed it in term 4.
+	const lateCommit = "bug vote-for-any-log, ask 1 1 x=1, deliver 25, deliver 26, drop 27, drop 28, tick 5, " +
+		"deliver 33, deliver 34, drop 24, drop 31, drop 32, deliver 35, deliver 36, drop from=5, tick 2, drop 41, " +
+		"drop 42, drop 43, drop 44, tick 2, deliver 46, deliver 47, drop 45, drop 48, deliver 49, deliver 50, " +
+		"deliver 52, deliver 53, deliver 55, deliver 56, deliver 57, deliver 58, deliver 59, deliver 60, " +
+		"deliver 21, deliver 23, deliver 29, deliver 30"
+	// S2 gets the joint configuration within a snapshot, and is elected. S5's removal is not committed.
+	const jointSnapshot = "cut 2, reconfigure 1 voters=(1 2 3 4), deliver 25, deliver 26, deliver 27, deliver 28, " +
+		"deliver 21, deliver 23, deliver 24, deliver 29, deliver 30, deliver 31, deliver 35, drop 32, drop 33, " +
+		"drop 34, compact 1, heal 2, tick 1, deliver 37, drop 38, drop 39, drop 40, deliver 41, deliver 42, crash 1, " +
+		"tick 2, until leads 2"
 	for _, c := range []struct {
 		servers        int
 		commands, rule string
@@ -328,6 +364,9 @@ func TestVerdictInRareSituations(t *testing.T) {
 		{3, "bug read-at-once, ask 1 1 x=1, until stores 2 x=1, cut 3, crash 1, restart 1, tick 2, play 200ms, ask 3 2",
 			"Fresh reads"},
 		{5, "cut 5, choose 4 Cut off together, choose 0 New server, choose 0 New server, ask 1 1 x=1, play 99ms", ""},
+		{5, lateCommit, "Leader Completeness"},
+		{5, jointSnapshot, ""},
+		{5, "cut 5, choose 4 Cut off together, choose 4 Reconnect, choose 5 Reconnect", ""},
 		{5, "choose 5 Remove, play 250ms", ""},
 		{3, "cut 1, cut 2, cut 3, choose 2 Reconnect", ""},
 		{3, "bug commit-by-counting, choose 3 Remove, play 200ms, choose 1 Remove, play 30.893ms, cut 2, tick 2", ""},

@@ -5,7 +5,7 @@
 import { button, drawOnce, h, say, set } from "../ui/dom";
 import type { Pick } from "./ring";
 import { tintOf, type Entry, type Moment, type Progress, type ServerNow, type TimelineServer } from "./timeline";
-import { configurationLabels, entryText, standing } from "./words";
+import { entryLabels, standing } from "./words";
 
 const minColumns = 5;
 /** The width of a row's header and the least width of a detailed cell, in rem. */
@@ -73,13 +73,13 @@ export class ClusterLogs extends HTMLElement {
     set(this, "data-detailed", isDetailed);
     const leader = isDetailed ? newestLeader(moment) : undefined;
     const indexes = this.#drawIndexes(moment, isDetailed);
-    const labels = configurationLabels(moment.servers);
+    const label = entryLabels(moment.servers);
     const name = (index: number) => servers[index]?.name ?? "?";
     this.#rows.forEach((row, i) => {
       const server = moment.servers[i]!;
       const role = standing({ ...server, cut: false }, i, name).at(-1)!;
       row.drawServer(name(i), server, role.replace(/^for /, "voted ").replace("pre-candidate", "pre-vote"));
-      row.drawLog(server, indexes, (entry) => labels.get(entry.text) ?? entryText(entry));
+      row.drawLog(server, indexes, label);
       const progress = leader?.progress?.find((follower) => follower.server === i);
       row.drawMarks(isDetailed && server.up ? server.commitIndex : 0, progress, indexes);
     });
@@ -157,13 +157,13 @@ class LogRow {
     set(this.element, "data-cut", cut);
   }
 
-  drawLog(server: ServerNow, indexes: readonly number[], label: (entry: Entry) => string): void {
+  drawLog(server: ServerNow, indexes: readonly number[], label: (entry: Entry, index: number) => string): void {
     const { firstIndex, log, lastApplied, commitIndex } = server;
     const compacted = indexes.filter((index) => index < firstIndex).length;
     const cells = indexes.slice(compacted).flatMap((index) => {
       const entry = log[index - firstIndex];
       const state = index <= lastApplied ? "applied" : index <= commitIndex ? "committed" : "stored";
-      return entry ? [{ entry, state, text: label(entry) }] : [];
+      return entry ? [{ entry, state, text: label(entry, index) }] : [];
     });
     const last = lastIndexOf(server),
       isBehind = last > 0 && last < indexes[0]!;

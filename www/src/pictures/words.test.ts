@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { newServer, type Entry, type Timeline } from "./timeline";
-import { configurationLabels, lastSentence, sentences, standing } from "./words";
+import { entryLabels, lastSentence, sentences, standing } from "./words";
 
 const timeline: Timeline = {
   servers: [
@@ -67,16 +67,18 @@ test("lastSentence describes the last matching event before an index", () => {
 });
 
 test("configuration entries are labeled old, joint and new once the membership changes", () => {
-  const log: Entry[] = ["3", "3+5", "5"].map((text) => ({
+  const log: Entry[] = ["3", "3+5", "5", "5+3", "3"].map((text) => ({
     term: 2,
     text,
     kind: "configuration",
-    joint: text === "3+5",
+    joint: text.includes("+"),
   }));
-  const labels = (length: number) => [
-    ...configurationLabels([{ ...newServer(), log: log.slice(0, length) }, newServer()]).values(),
-  ];
-  assert.deepEqual([1, 2, 3].map(labels), [["config"], ["old", "joint"], ["old", "joint", "new"]]);
+  const labels = (length: number) => {
+    const entries = log.slice(0, length);
+    const label = entryLabels([{ ...newServer(), log: entries }, newServer()]);
+    return entries.map((entry, i) => label(entry, i + 1)).join(" ");
+  };
+  assert.deepEqual([1, 2, 3, 5].map(labels), ["config", "old joint", "old joint new", "old joint old joint new"]);
 });
 
 test("a server is called a learner only once a leader has reached it", () => {

@@ -118,19 +118,22 @@ export function entryText(entry: Entry): string {
 }
 
 /**
- * Returns the labels of the configuration entries in the servers' logs, keyed by each entry's text. Once the membership
- * changes, the entries are "old", "joint" and "new", as in the paper.
+ * Returns a function that labels an entry of the servers' logs. Once the membership changes, the configuration entries
+ * are "old", "joint" and "new", as in the paper.
  */
-export function configurationLabels(servers: readonly ServerNow[]): Map<string, string> {
+export function entryLabels(servers: readonly ServerNow[]): (entry: Entry, index: number) => string {
   const found = servers
     .flatMap(({ log, firstIndex }) => log.map((entry, i) => ({ ...entry, index: firstIndex + i })))
     .filter(({ kind }) => kind === "configuration")
     .sort((a, b) => a.index - b.index);
-  const latest = found.at(-1)?.text;
-  const changed = found.some(({ text }) => text !== latest);
-  return new Map(
-    found.map(({ text, joint }) => [text, joint ? "joint" : !changed ? "config" : text === latest ? "new" : "old"]),
-  );
+  const latest = found.at(-1);
+  const changed = found.some(({ text }) => text !== latest?.text);
+  return (entry, index) => {
+    if (entry.kind !== "configuration") return entryText(entry);
+    if (entry.joint) return "joint";
+    if (!changed) return "config";
+    return index === latest?.index && entry.text === latest.text ? "new" : "old";
+  };
 }
 
 function change(is: ServerChange, who: string, name: (index: number) => string): string {
