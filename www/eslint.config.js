@@ -5,7 +5,7 @@ import { configs } from "typescript-eslint";
 import { separatePages } from "./eslint.imports.js";
 
 export default defineConfig(
-  globalIgnores(["dist", "e2e/traces", "vendor/*.mjs"]),
+  globalIgnores(["dist", "e2e/traces", "**/vendor/*.mjs"]),
   {
     files: ["**/*.{ts,mts,tsx}"],
     extends: [configs.recommended],

@@ -50,7 +50,7 @@ func linkPackage() error {
 	return os.Symlink("../..", link)
 }
 
-// vendor generates the committed bundles in www/vendor.
+// vendor generates the committed bundles in www/vendor and www/test/vendor.
 func vendor(sh *shell) error {
 	if err := sh.build(nodeModules); err != nil {
 		return err

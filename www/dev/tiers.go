@@ -99,10 +99,10 @@ func runPageTests(r *testRun) error {
 		return err
 	}
 	// `go run` reuses the esbuild that was compiled for www/dev/pack, while `go tool` ignores GOFLAGS and compiles it
-	// again.
+	// again. A fresh clone has no www/node_modules, so with --packages=external an import from there fails everywhere.
 	if err := r.run("go", append([]string{"run", "github.com/evanw/esbuild/cmd/esbuild", "--bundle", "--charset=utf8",
 		"--target=es2022", "--log-level=warning", "--platform=node", "--format=esm", "--out-extension:.js=.mjs",
-		"--outbase=www", "--outdir=" + out}, files...)...); err != nil {
+		"--packages=external", "--outbase=www", "--outdir=" + out}, files...)...); err != nil {
 		return err
 	}
 	args := []string{"--test", "--test-reporter=tap", "--test-concurrency=" + strconv.Itoa(runtime.NumCPU())}

@@ -1,9 +1,10 @@
-// Command bundle generates the libraries in www/vendor from the packages of www/package-lock.json:
+// Command bundle generates the libraries in www/vendor and www/test/vendor from the packages of www/package-lock.json:
 //
 //	go run ./www/dev/bundle [-check]
 //
 // Each NAME.mts selects what the pages use, and becomes NAME.mjs. The bundles are committed, so that building the site
-// needs only Go. Pages import NAME.mjs, for which TypeScript reads NAME.mts and thus the library's own types.
+// needs only Go, and its unit tests only Node. Pages import NAME.mjs, for which TypeScript reads NAME.mts and thus the
+// library's own types.
 package main
 
 import (
@@ -28,7 +29,8 @@ func main() {
 	if len(entries) == 0 {
 		err = errors.New("run this from the top folder of the repository")
 	}
-	for _, entry := range entries {
+	ofTests, _ := filepath.Glob("www/test/vendor/*.mts") // the pattern is well-formed
+	for _, entry := range append(entries, ofTests...) {
 		err = errors.Join(err, update(entry, *check))
 	}
 	if err != nil {

@@ -4,7 +4,6 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { gunzipSync } from "node:zlib";
-import { IDBDatabase, IDBFactory, IDBKeyRange } from "fake-indexeddb";
 
 import { membershipOf, nameOf } from "../../src/class/student/memberships";
 import { migrate } from "../../src/class/student/migrate";
@@ -13,6 +12,7 @@ import { loadPaper } from "../../src/membership/paper";
 import { classOf, guestId, people } from "../../src/membership/person";
 import { remember, remembered } from "../../src/platform/web-storage";
 import { progress } from "../../src/ui/progress";
+import { IDBDatabase, IDBFactory, IDBKeyRange } from "../vendor/fake-indexeddb.mjs";
 import { newStorage } from "./simulation/browsers";
 
 interface Sample {

@@ -2,7 +2,6 @@
 
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
-import { IDBFactory, IDBKeyRange } from "fake-indexeddb";
 
 import { protocol } from "../../src/class/model/protocol";
 import { codeOf, keysOf, readKey } from "../../src/class/net/crypto";
@@ -16,6 +15,7 @@ import { answer, loadPaper, newPaper, storePaper } from "../../src/membership/pa
 import { classOf, guestId, isChosen, pagePerson, people, storageFull } from "../../src/membership/person";
 import { deleteRemovedData, removePerson } from "../../src/membership/removal";
 import { noteCode, noteLab, noteLesson, progress } from "../../src/ui/progress";
+import { IDBFactory, IDBKeyRange } from "../vendor/fake-indexeddb.mjs";
 import { Browser, newStorage, Page } from "./simulation/browsers";
 
 const [monday, tuesday] = [1, 5].map((byte) => ({ teacher: keysOf(new Uint8Array(32).fill(byte)).publicKey })) as [
