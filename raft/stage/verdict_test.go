@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -257,7 +258,7 @@ func (o *observer) judgeLabels(w *World, before []drawnServer, wasCut map[link]b
 			"is a learner":       s.Up && s.Role == "learner" && !slices.Contains(h.seen.conf.Learners, h.id),
 			"is no member":       s.Up && s.Role == "nonmember" && slices.Contains(h.seen.conf.Members(), h.id),
 			"has a snapshot":     s.Up && s.FirstIndex > 1 && h.core.Snapshot() == nil,
-			"has no timer":       s.Up && s.Timer == nil && w.campaignsAtTimeout(h.id),
+			"has no timer":       s.Up && s.Timer == nil && campaignsAtTimeout(h),
 		} {
 			if isFalse {
 				o.falsehoods = append(o.falsehoods, fmt.Sprintf("it is false that S%d %s", h.id, claim))
@@ -267,10 +268,11 @@ func (o *observer) judgeLabels(w *World, before []drawnServer, wasCut map[link]b
 }
 
 // campaignsAtTimeout lets the election timeout of a copy of a server expire.
-func (w *World) campaignsAtTimeout(id raft.ID) bool {
-	h := w.fork().host(id)
-	h.core.Campaign(h.now)
-	return h.core.View().Role != raft.Follower
+func campaignsAtTimeout(h *host) bool {
+	core := h.core
+	pointerCopies{}.unshare(reflect.ValueOf(&core).Elem())
+	core.Campaign(h.now)
+	return core.View().Role != raft.Follower
 }
 
 // judgeNotes compares the note on the last move, and the meters of joint consensus, with the links and the leader.
