@@ -58,8 +58,9 @@ func (w *World) isUnplugged(h *host) bool {
 	return slices.ContainsFunc(w.hosts, func(other *host) bool { return w.cutLinks[link{h.id, other.id}].isUnplugged })
 }
 
-// isCutOff reports whether a server reaches no majority. A server that misses only unplugged servers is not cut off,
-// because the picture shows those as the cause.
+// isCutOff reports whether a server reaches no majority of all servers, voters or not: it describes the network, and
+// hasQuorum the cluster. A server that misses only unplugged servers is not cut off, because the picture shows those as
+// the cause.
 func (w *World) isCutOff(h *host) bool {
 	isApart := func(other *host) bool { return w.isCut(h.id, other.id) }
 	isPartitioned := slices.ContainsFunc(w.hosts, func(other *host) bool {

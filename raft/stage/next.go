@@ -85,21 +85,23 @@ func (w *World) jointTallies() (before, after tally) {
 	if leader == nil {
 		return before, after
 	}
-	var entries []raft.Entry
-	for _, compacted := range w.commits[:min(leader.seen.log.base, w.committed())] {
-		entries = append(entries, compacted.Entry)
-	}
-	for _, e := range append(entries, leader.seen.log.entries...) {
+	count := func(e raft.Entry) {
 		if e.Kind != raft.EntryConfiguration {
-			continue
+			return
 		}
-		count := func(voters []raft.ID) tally {
+		among := func(voters []raft.ID) tally {
 			has := func(h *host) bool { return slices.Contains(voters, h.id) && w.diskHasEntry(&h.disk, e) }
 			return tally{w.countHosts(has), len(voters)}
 		}
 		if conf, err := raft.DecodeConfiguration(e.Data); err == nil && conf.Joint() {
-			before, after = count(conf.Outgoing), count(conf.Voters)
+			before, after = among(conf.Outgoing), among(conf.Voters)
 		}
+	}
+	for _, compacted := range w.commits[:min(leader.seen.log.base, w.committed())] {
+		count(compacted.Entry)
+	}
+	for _, e := range leader.seen.log.entries {
+		count(e)
 	}
 	return before, after
 }

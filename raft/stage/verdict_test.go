@@ -276,7 +276,11 @@ func campaignsAtTimeout(h *host) bool {
 }
 
 // judgeNotes compares the note on the last move, and the meters of joint consensus, with the links and the leader.
-func (o *observer) judgeNotes(w *World, shown page) {
+func (o *observer) judgeNotes(w *World, shown page, wasCut map[link]bool) {
+	isMove := !maps.EqualFunc(wasCut, w.cutLinks, func(bool, cut) bool { return true })
+	if isMove && len(wasCut) > 0 && w.did == "network partitioned" {
+		o.falsehoods = append(o.falsehoods, "the note announces a partition, but the network already had one")
+	}
 	if strings.Contains(w.did, "partition") && len(w.cutLinks) == 0 {
 		o.falsehoods = append(o.falsehoods, fmt.Sprintf("the note is %q, but no link is cut", w.did))
 	}
@@ -299,7 +303,7 @@ func (l *learner) observed(o *observer, act func()) bool {
 	o.follow(l.story.events)
 	o.judgeClients()
 	o.judgeLabels(l.story.World, before, wasCut)
-	o.judgeNotes(l.story.World, l.page)
+	o.judgeNotes(l.story.World, l.page, wasCut)
 	switch broken := l.story.broken; {
 	case len(o.falsehoods) > 0:
 		l.failf("%s", o.falsehoods[0])
