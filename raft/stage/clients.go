@@ -36,7 +36,8 @@ type clients struct {
 // pendingWrite is a write that a server has accepted but not confirmed. op is its number in the client history.
 type pendingWrite struct {
 	entryID
-	op int
+	op      int
+	command string
 }
 
 // pendingRead is a read that waits until index is applied. op is its number in the client history, or noOp.
@@ -65,7 +66,7 @@ func (w *World) submit(h *host, what string, op int) {
 			return
 		}
 		w.author[entryID{index, term}] = op
-		h.clients.writes = append(h.clients.writes, pendingWrite{entryID{index, term}, op})
+		h.clients.writes = append(h.clients.writes, pendingWrite{entryID{index, term}, op, what})
 	})
 }
 
@@ -86,15 +87,25 @@ func (w *World) answerWrites(h *host, e raft.Entry) {
 		switch {
 		case c.index > e.Index:
 			return false
-		case c.index == e.Index && c.term == e.Term:
+		case c.term == e.Term:
 			w.written = true
 			w.note("raft", h, fmt.Sprintf("S%d confirms %s", h.id, e.Data))
 			w.repeated = w.repeated || w.commits[e.Index-1].isSkipped
 			w.answer(h, c.op, "written")
 		default:
-			w.note("raft", h, fmt.Sprintf("S%d reports that the write was discarded", h.id))
+			w.note("raft", h, fmt.Sprintf("S%d reports that its entry for %s was discarded", h.id, c.command))
 		}
 		return true
+	})
+}
+
+// abandonWrites gives up the writes whose entries h has replaced with a snapshot. Their clients can retry.
+func (w *World) abandonWrites(h *host, s *raft.Snapshot) {
+	h.clients.writes = slices.DeleteFunc(h.clients.writes, func(c pendingWrite) bool {
+		if c.index <= s.Index {
+			w.note("raft", h, fmt.Sprintf("S%d cannot confirm %s, because a snapshot has no entries", h.id, c.command))
+		}
+		return c.index <= s.Index
 	})
 }
 

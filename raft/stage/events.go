@@ -344,6 +344,11 @@ func (w *World) displayState(h *host) displayedState {
 	if was := &h.shown; was.up && was.role == raft.Candidate.String() && s.Role == raft.Follower &&
 		was.term == is.term && is.leader == raft.None {
 		is.role, is.votes = was.role, was.votes
+		for _, voter := range w.hosts {
+			if w.received[voteKey{voter.id, is.term}] == h.id {
+				is.votes |= 1 << voter.id
+			}
+		}
 	}
 	is.commit, is.applied, is.first, is.log = h.seen.CommitIndex, h.seen.applied, h.seen.log.base+1, h.seen.log
 	switch {

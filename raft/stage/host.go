@@ -168,6 +168,7 @@ func (w *World) ready(h *host) (raft.Ready, bool) {
 	if rd.Snapshot != nil {
 		w.checkRestored(h, rd.Snapshot)
 		h.seen.applied, w.snapshotSender = rd.Snapshot.Index, h.seen.Leader
+		w.abandonWrites(h, rd.Snapshot)
 	}
 	for _, e := range append(w.countedEntries(h), rd.Committed...) {
 		w.apply(h, e)

@@ -88,7 +88,7 @@ func (w *World) arrive(f *flight) {
 	}
 	w.showReceived(f)
 	w.noteRequest(h, &f.Message)
-	if f.Type == raft.RequestVoteReply && !f.Reject && h.seen.Role == raft.Candidate {
+	if f.Type == raft.RequestVoteReply && !f.Reject && f.Term == h.seen.Term && w.leaders[f.Term].ID != h.id {
 		w.received[voteKey{f.From, f.Term}] = f.To
 	}
 	w.act(h, func(c *raft.Core) {

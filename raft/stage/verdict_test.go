@@ -31,6 +31,13 @@ type drawnServer struct {
 	Term, CommitIndex, FirstIndex int
 	Log                           []drawnEntry
 	Timer                         *struct{}
+	Votes                         []int
+}
+
+type drawnMessage struct {
+	Message, From, To, Term int
+	Type                    string
+	Yes                     bool
 }
 
 // at returns the entry at an index, and whether the server has it in its log.
@@ -69,13 +76,17 @@ type observer struct {
 	writes     []string // the committed writes that took effect
 	runsTwice  bool
 	operations map[int]*drawnOperation
+	grants     map[int]drawnMessage // the replies that grant a vote, by message
+	voters     map[[2]int][]int     // by candidate and term: those whose votes have reached it
+	discards   map[int]int          // by server: how many writes it has reported as discarded
 	violated   map[string]bool
 	falsehoods []string
 }
 
 func newObserver(t *testing.T) *observer {
 	return &observer{t: t, leaders: map[int]drawnLeader{}, logs: map[[2]int]string{},
-		writes: []string{"nothing"}, operations: map[int]*drawnOperation{}, violated: map[string]bool{}}
+		writes: []string{"nothing"}, operations: map[int]*drawnOperation{}, grants: map[int]drawnMessage{},
+		voters: map[[2]int][]int{}, discards: map[int]int{}, violated: map[string]bool{}}
 }
 
 // follow replays the events that are new. A violation must be found at the last moment, because it stops the world.
@@ -107,9 +118,9 @@ func (o *observer) names() []string { return slices.Sorted(maps.Keys(o.violated)
 
 func (o *observer) replay(kind string, text []byte) {
 	var event struct {
-		Server, From, Operation int
-		Entries                 []drawnEntry
-		Text                    string
+		Server, From, Operation, Message int
+		Entries                          []drawnEntry
+		Text                             string
 	}
 	if kind != "sent" {
 		must.Succeed(o.t, json.Unmarshal(text, &event))
@@ -124,6 +135,20 @@ func (o *observer) replay(kind string, text []byte) {
 		kept := make([]drawnEntry, event.From-1)
 		copy(kept, o.servers[event.Server].Log)
 		o.servers[event.Server].Log = append(kept, event.Entries...)
+	case "sent":
+		var m drawnMessage
+		must.Succeed(o.t, json.Unmarshal(text, &m))
+		if m.Type == "RequestVote" && m.Yes {
+			o.grants[m.Message] = m
+		}
+	case "received":
+		if m, isGrant := o.grants[event.Message]; isGrant {
+			o.voters[[2]int{m.To, m.Term}] = append(o.voters[[2]int{m.To, m.Term}], m.From)
+		}
+	case "note":
+		if strings.HasSuffix(event.Text, "was discarded") {
+			o.discards[event.Server]++
+		}
 	case "asked":
 		o.operations[event.Operation] = &drawnOperation{isRead: event.Text == "read", asked: o.read,
 			value: strings.TrimPrefix(event.Text, "write "), newest: o.writes[len(o.writes)-1]}
@@ -253,18 +278,39 @@ func (o *observer) judgeLabels(w *World, before []drawnServer, wasCut map[link]b
 			}
 		}
 		for claim, isFalse := range map[string]bool{
-			"is cut off":         s.Cut && 2*reached > len(w.hosts),
-			"is connected again": i < len(before) && before[i].Cut && !s.Cut && !isRestored,
-			"is a learner":       s.Up && s.Role == "learner" && !slices.Contains(h.seen.conf.Learners, h.id),
-			"is no member":       s.Up && s.Role == "nonmember" && slices.Contains(h.seen.conf.Members(), h.id),
-			"has a snapshot":     s.Up && s.FirstIndex > 1 && h.core.Snapshot() == nil,
-			"has no timer":       s.Up && s.Timer == nil && campaignsAtTimeout(h),
+			"is cut off":          s.Cut && 2*reached > len(w.hosts),
+			"is connected again":  i < len(before) && before[i].Cut && !s.Cut && !isRestored,
+			"is a learner":        s.Up && s.Role == "learner" && !slices.Contains(h.seen.conf.Learners, h.id),
+			"is no member":        s.Up && s.Role == "nonmember" && slices.Contains(h.seen.conf.Members(), h.id),
+			"has a snapshot":      s.Up && s.FirstIndex > 1 && h.core.Snapshot() == nil,
+			"has no timer":        s.Up && s.Timer == nil && campaignsAtTimeout(h),
+			"has the votes shown": s.Up && s.Role == "candidate" && !slices.Equal(s.Votes, o.votesOf(i)),
+			"has lost a write":    o.discards[i] > o.countReplacedWrites(i),
 		} {
 			if isFalse {
 				o.falsehoods = append(o.falsehoods, fmt.Sprintf("it is false that S%d %s", h.id, claim))
 			}
 		}
 	}
+}
+
+// votesOf returns a candidate, and the servers whose votes have reached it in its term.
+func (o *observer) votesOf(server int) []int {
+	voters := append([]int{server}, o.voters[[2]int{server, o.servers[server].Term}]...)
+	slices.Sort(voters)
+	return slices.Compact(voters)
+}
+
+// countReplacedWrites counts the writes that a server has appended, and at whose index another entry is committed.
+func (o *observer) countReplacedWrites(server int) (count int) {
+	for term, leader := range o.leaders {
+		for i, entry := range leader.Log[:min(len(leader.Log), len(o.commits))] {
+			if leader.server == server && entry.Term == term && entry.Kind == "" && o.commits[i].Term != term {
+				count++
+			}
+		}
+	}
+	return count
 }
 
 // campaignsAtTimeout lets the election timeout of a copy of a server expire.
@@ -372,6 +418,7 @@ func TestVerdictInRareSituations(t *testing.T) {
 		{5, "cut 5, choose 4 Cut off together, choose 0 New server, choose 0 New server, ask 1 1 x=1, play 99ms", ""},
 		{5, lateCommit, "Leader Completeness"},
 		{5, jointSnapshot, ""},
+		{3, "ask 1 1 x=1, play 15ms, cut 1, tick 2, play 200ms, compact 2, heal 1, play 400ms, ask 2 2 x=2, play 200ms", ""},
 		{5, "cut 5, choose 4 Cut off together, choose 4 Reconnect, choose 5 Reconnect", ""},
 		{5, "choose 5 Remove, play 250ms", ""},
 		{3, "cut 1, cut 2, cut 3, choose 2 Reconnect", ""},
