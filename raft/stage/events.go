@@ -339,15 +339,19 @@ func (w *World) displayState(h *host) displayedState {
 	if s.Role == raft.Candidate {
 		is.votes |= 1 << h.id
 	}
-	// The core ends a candidacy as soon as it cannot win, whereas in the paper the server stays a candidate until it
-	// times out or hears from a leader. The behavior is the same, so the display follows the paper.
+	// The core ends a candidacy as soon as a majority has refused, whereas in the paper the server stays a candidate
+	// until it times out or hears from a leader. The display follows the paper, unless a server changes its answer and
+	// the paper's candidate would win.
 	if was := &h.shown; was.up && was.role == raft.Candidate.String() && s.Role == raft.Follower &&
 		was.term == is.term && is.leader == raft.None {
-		is.role, is.votes = was.role, was.votes
+		votes := was.votes
 		for _, voter := range w.hosts {
 			if w.received[voteKey{voter.id, is.term}] == h.id {
-				is.votes |= 1 << voter.id
+				votes |= 1 << voter.id
 			}
+		}
+		if !s.Configuration.HasQuorum(func(id raft.ID) bool { return votes&(1<<id) != 0 }) {
+			is.role, is.votes = was.role, votes
 		}
 	}
 	is.commit, is.applied, is.first, is.log = h.seen.CommitIndex, h.seen.applied, h.seen.log.base+1, h.seen.log

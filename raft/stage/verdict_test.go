@@ -277,6 +277,7 @@ func (o *observer) judgeLabels(w *World, before []drawnServer, wasCut map[link]b
 				o.falsehoods = append(o.falsehoods, fmt.Sprintf("the link from S%d to S%d is drawn wrongly", h.id, other.id))
 			}
 		}
+		hasVoted := func(id raft.ID) bool { return slices.Contains(s.Votes, w.indexOf(id)) }
 		for claim, isFalse := range map[string]bool{
 			"is cut off":          s.Cut && 2*reached > len(w.hosts),
 			"is connected again":  i < len(before) && before[i].Cut && !s.Cut && !isRestored,
@@ -285,6 +286,7 @@ func (o *observer) judgeLabels(w *World, before []drawnServer, wasCut map[link]b
 			"has a snapshot":      s.Up && s.FirstIndex > 1 && h.core.Snapshot() == nil,
 			"has no timer":        s.Up && s.Timer == nil && campaignsAtTimeout(h),
 			"has the votes shown": s.Up && s.Role == "candidate" && !slices.Equal(s.Votes, o.votesOf(i)),
+			"lacks a quorum":      s.Up && s.Role == "candidate" && h.seen.conf.HasQuorum(hasVoted),
 			"has lost a write":    o.discards[i] > o.countReplacedWrites(i),
 		} {
 			if isFalse {
@@ -418,6 +420,8 @@ func TestVerdictInRareSituations(t *testing.T) {
 		{5, "cut 5, choose 4 Cut off together, choose 0 New server, choose 0 New server, ask 1 1 x=1, play 99ms", ""},
 		{5, lateCommit, "Leader Completeness"},
 		{5, jointSnapshot, ""},
+		{3, "cut 3, ask 1 1 x=1, play 50ms, heal 3, tick 3, repeat 19, deliver 21, deliver 18, deliver 22, " +
+			"bug vote-for-any-log, deliver 20, deliver 23", ""},
 		{3, "ask 1 1 x=1, play 15ms, cut 1, tick 2, play 200ms, compact 2, heal 1, play 400ms, ask 2 2 x=2, play 200ms", ""},
 		{5, "cut 5, choose 4 Cut off together, choose 4 Reconnect, choose 5 Reconnect", ""},
 		{5, "choose 5 Remove, play 250ms", ""},
