@@ -46,6 +46,9 @@ func TestWebKitTour(t *testing.T) {
 		first.navigate(s.url)
 		// Below this note, the ring has no room for the top server's third command.
 		first.find("safari-note").button("Dismiss").click()
+		// Three WebKit tabs saturate two processors. A second election would then replace the one that the tour replays.
+		first.find("body.up tabraft-welcome").wantCount(1)
+		slowDown(t, 4, []*webkitTab{first})
 		return first
 	}
 	takeTour(t, &c)
