@@ -57,7 +57,6 @@ func TestLinkOneWay(t *testing.T) {
 	deafTo := func(tb *tab, way string) {
 		leader.eval(fmt.Sprintf("tabraft.link(%q, {block: %v, way: %q})", tb.state().ID, way != "both", way), nil)
 	}
-	r.waitAcked(tabs...) // a tab's first entries() needs an answer from the leader
 	deafTo(others[0], "in")
 	r.put(others[1], "unanswered by one", "yes")
 	r.waitAcked(others...) // the follower still receives entries
