@@ -87,7 +87,7 @@ func (w *World) answerWrites(h *host, e raft.Entry) {
 		switch {
 		case c.index > e.Index:
 			return false
-		case c.term == e.Term:
+		case c.index == e.Index && c.term == e.Term:
 			w.written = true
 			w.note("raft", h, fmt.Sprintf("S%d confirms %s", h.id, e.Data))
 			w.repeated = w.repeated || w.commits[e.Index-1].isSkipped

@@ -325,8 +325,9 @@ func campaignsAtTimeout(h *host) bool {
 
 // judgeNotes compares the note on the last move, and the meters of joint consensus, with the links and the leader.
 func (o *observer) judgeNotes(w *World, shown page, wasCut map[link]bool) {
-	isMove := !maps.EqualFunc(wasCut, w.cutLinks, func(bool, cut) bool { return true })
-	if isMove && len(wasCut) > 0 && w.did == "network partitioned" {
+	ignoreValues := func(bool, cut) bool { return true }
+	hasOtherCuts := !maps.EqualFunc(wasCut, w.cutLinks, ignoreValues)
+	if hasOtherCuts && len(wasCut) > 0 && w.did == "network partitioned" {
 		o.falsehoods = append(o.falsehoods, "the note announces a partition, but the network already had one")
 	}
 	if strings.Contains(w.did, "partition") && len(w.cutLinks) == 0 {
