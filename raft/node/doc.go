@@ -32,6 +32,7 @@
 // Members and leaders:
 //
 //	join.go      joining; remove.go is leaving, and internal/membership the policy for learners and voters
+//	backlog.go   the progress of a server that is behind
 //	withhold.go  a snapshot instead of the past, for a new member
 //	transfer.go  leadership transfer; placement.go moves leadership to a server with low latency
 //	latency.go   timeouts that follow the round-trip times; overload.go extends them on busy computers

@@ -87,7 +87,7 @@ func (n *Node) handleMessages(now time.Duration, f *wire.Frame) {
 				}
 				n.heardTerm, n.heardCommit = m.Term, m.Commit
 				n.heardLeader = now
-				n.noteSnapshotChunk(now, m)
+				n.noteBacklog(now, m)
 			}
 		case raft.RequestPreVote, raft.RequestVote:
 			n.notifyRemoved(f.From)

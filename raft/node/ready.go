@@ -43,7 +43,10 @@ func (n *Node) processReady(now time.Duration) {
 		if len(rd.Committed) > 0 {
 			n.executor.apply(rd.Committed)
 		}
-		n.reads.Grant(rd.Reads)
+		if len(rd.Reads) > 0 {
+			n.reads.Grant(rd.Reads)
+			n.backlog.answeredAt = now
+		}
 		if rd.Save != nil {
 			n.takeSaveResults(now) // a fast storage may have finished the save already
 		}

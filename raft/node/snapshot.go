@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"tabraft/raft"
@@ -50,7 +49,6 @@ type snapshots struct {
 	// that snapshot until sharedUntil: see withhold.go.
 	isCurrent   bool
 	sharedUntil time.Duration
-	arriving    arrivingSnapshot
 }
 
 // snapshotSave identifies an unfinished save that contains a snapshot: the save's number and the snapshot's last index.
@@ -174,29 +172,4 @@ func (s *snapshots) fail(err error) {
 		w.done(0, err)
 	}
 	s.waiting = nil
-}
-
-// arrivingSnapshot is the progress of a snapshot from the leader.
-type arrivingSnapshot struct {
-	index, end uint64       // the snapshot's last index, and the end of its furthest chunk so far
-	movedAt    atomic.Int64 // see Node.SnapshotArrivedAt
-}
-
-// noteSnapshotChunk keeps commands and reads from timing out while a snapshot arrives, without which none can finish.
-// A repeated chunk is no progress.
-func (n *Node) noteSnapshotChunk(now time.Duration, m *raft.Message) {
-	if m.Type != raft.InstallSnapshot || len(m.Chunk.Data) == 0 {
-		return
-	}
-	a, end := &n.snapshots.arriving, m.Chunk.Offset+uint64(len(m.Chunk.Data))
-	if m.LogIndex == a.index && end <= a.end {
-		return
-	}
-	a.index, a.end, n.progressAt = m.LogIndex, end, now
-	a.movedAt.Store(int64(now))
-}
-
-// SnapshotArrivedAt returns when a new part of a leader's snapshot last arrived, or 0. Unlike Status, it never waits.
-func (n *Node) SnapshotArrivedAt() time.Duration {
-	return time.Duration(n.snapshots.arriving.movedAt.Load())
 }

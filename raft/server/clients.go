@@ -35,7 +35,7 @@ func (s *Server) Propose(ctx context.Context, command []byte) (Result, error) {
 
 // View is a linearizable read. It calls look once this server's state machine has applied everything that was committed
 // before the call. No command is applied while look runs, so look must not block. View fails with ErrNoLeader if no
-// leader answers within 5 s.
+// leader answers within 5 s. A server that is behind waits for as long as the missing commands keep arriving.
 //
 // look runs on the state machine's goroutine, so it must not call runtime.Goexit, as t.Fatal does. If it panics, View
 // logs the stack and panics with the same value, and the server keeps running.

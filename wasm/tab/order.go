@@ -160,7 +160,7 @@ func (q *commandQueue) drain() {
 
 // hasTimedOut reports whether nothing has brought a waiting command closer to its result for too long.
 func (q *commandQueue) hasTimedOut(c *queuedCommand) bool {
-	since := max(c.since, q.progressAt, q.inc.node.SnapshotArrivedAt())
+	since := max(c.since, q.progressAt, q.inc.node.BacklogArrivedAt())
 	return q.inc.s.slowClock.Now()-since >= node.ProposeTimeout
 }
 

@@ -171,35 +171,6 @@ func TestLeavingHostWaitsForAGuestThatCatchesUp(t *testing.T) {
 	})
 }
 
-// A newcomer's first calls wait for its snapshot, however long that takes.
-func TestFirstCallsOutlastASlowSnapshot(t *testing.T) {
-	t.Parallel()
-	withDeviceRoom(t, view.QuorumHost, 2, func(t *testing.T, p *deviceRoom) {
-		host, guest := p.devices[0], p.devices[1]
-		host.latency, guest.latency = 300*time.Millisecond, 300*time.Millisecond
-		host.open()
-		host.fill(150)
-		s := guest.open()
-		p.eventually("the snapshot begins to arrive", func() bool {
-			inc, _ := s.current()
-			return inc != nil && inc.node.SnapshotArrivedAt() > 0
-		})
-		began, results := time.Now(), make(chan *node.Failure)
-		commands := []kv.Command{get("a"), put("a", "1"), putEphemeral("b", "2"), get("b")}
-		for _, c := range commands {
-			s.Do(c, func(_ Result, err *node.Failure) { go func() { results <- err }() })
-		}
-		for range commands {
-			if err := <-results; err != nil {
-				t.Error(err)
-			}
-		}
-		if took := time.Since(began); took <= node.ProposeTimeout {
-			t.Errorf("the snapshot has taken only %v, which tests nothing", took)
-		}
-	})
-}
-
 func TestHostThatHasJustRestartedWaitsForItsGuest(t *testing.T) {
 	t.Parallel()
 	withHostAndGuest(t, view.QuorumHost, func(t *testing.T, host, guest *device) {

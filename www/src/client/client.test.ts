@@ -295,6 +295,22 @@ test("entries() waits for one read at each new server", async (t) => {
   }
 });
 
+test("entries() gives a member's copy if its leader does not answer, and waits only once", async (t) => {
+  const { client, batches, answer } = setUpWithTimers(t);
+  const first = client.entries();
+  client.receive(JSON.stringify({ state: { id: "a", role: "follower", leader: "b", waiting: null } }));
+  await answer({ code: "no-leader", message: "no leader with a majority answered" });
+  await answer({});
+  await answer({ result: { a: "1" } });
+  const second = client.entries();
+  await answer({ result: { a: "2" } });
+  assert.deepEqual(
+    batches.map(([, name]) => name),
+    ["get", "fresh", "entries", "entries"],
+  );
+  assert.deepEqual([await first, await second], [{ a: "1" }, { a: "2" }]);
+});
+
 test("lock() passes its timeout to the server", async (t) => {
   const { client, answer, batches } = setUpWithTimers(t);
   const refused = assert.rejects(

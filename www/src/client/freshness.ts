@@ -16,8 +16,8 @@ const isMember = (state: State | undefined) => state !== undefined && !["joining
 export class Freshness {
   /** True from a successful read until the server loses its leader. */
   isCurrent = false;
-  /** True if the running server has had a successful read. */
-  #hasCaughtUp = false;
+  /** True if the running server has had a successful read, or has waited in vain for a leader's answer. */
+  #hasWaited = false;
   #isConfirming = false;
 
   /** `onCurrent` is called when a read has made isCurrent true. */
@@ -29,7 +29,7 @@ export class Freshness {
   /** Follows the server's state. Without one, the page has a new server. */
   update(state?: State): void {
     if (!state || state.waiting) this.isCurrent = false;
-    if (!isMember(state)) this.#hasCaughtUp = false;
+    if (!isMember(state)) this.#hasWaited = false;
   }
 
   /** Starts a read if that can make the copy current. After a failure, the next call tries again. */
@@ -42,21 +42,17 @@ export class Freshness {
   }
 
   /**
-   * Resolves once the server's copy has caught up for the first time. In a paused room, a member's stored copy has to
-   * do. A server that is no member has no copy, so the call rejects.
+   * Resolves once the server's copy has caught up for the first time. The server keeps the read waiting while its data
+   * arrives. If no leader answers, a member's stored copy has to do. A server that is no member has no copy, so the
+   * call rejects.
    */
   async catchUp(): Promise<void> {
-    while (!this.#hasCaughtUp && !this.#isPaused) {
-      try {
-        return await this.#read();
-      } catch (error) {
-        const state = await this.server.fresh(),
-          { code } = error as Failure;
-        const isFollowing = state.leader !== "" && state.leader !== state.id;
-        if (code === "no-leader" && isFollowing) continue; // the data is still arriving
-        if (code === "no-leader" && isMember(state)) return;
-        throw error;
-      }
+    if (this.#hasWaited || this.#isPaused) return;
+    try {
+      await this.#read();
+    } catch (error) {
+      if ((error as Failure).code !== "no-leader" || !isMember(await this.server.fresh())) throw error;
+      this.#hasWaited = true;
     }
   }
 
@@ -67,7 +63,7 @@ export class Freshness {
 
   async #read(): Promise<void> {
     await this.server.get("any key");
-    this.#hasCaughtUp = true;
+    this.#hasWaited = true;
     if (this.isCurrent || this.server.state()?.waiting) return;
     this.isCurrent = true;
     this.onCurrent();

@@ -86,11 +86,11 @@ func (t *Tracker[R]) Deadline() time.Duration {
 	return t.recheck
 }
 
-// Submit requests a ticket for the fresh reads. It also makes a request if the leader has changed, or has not answered
-// for retryAfter.
+// Submit requests a ticket for the fresh reads. While earlier reads wait, it also makes a request if the leader has
+// changed, or retryAfter after the last one. For granted reads, the answer shows that the leader hears this server.
 func (t *Tracker[R]) Submit(now time.Duration, core Core, retryAfter time.Duration) {
 	v := core.View()
-	again := len(t.unanswered) > 0 && (v.Leader != t.leader || v.Term != t.term || now-t.asked >= retryAfter)
+	again := t.count > len(t.fresh) && (v.Leader != t.leader || v.Term != t.term || now-t.asked >= retryAfter)
 	t.spacing = len(t.fresh) > 0 && len(t.unanswered) >= MaxTickets && now < t.asked+ticketSpacing
 	if !again && (len(t.fresh) == 0 || t.spacing) {
 		return
