@@ -1,12 +1,15 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 	"time"
 
+	"tabraft/raft"
 	"tabraft/raft/testkit/must"
 )
 
@@ -98,6 +101,54 @@ func TestReadFailsWhenItsDataStopsArriving(t *testing.T) {
 				})
 				if err := <-done; !errors.Is(err, ErrNoLeader) {
 					t.Errorf("the read ended with %v", err)
+				}
+			})
+		})
+	}
+}
+
+// fullDisk has no room for the last byte of a snapshot file.
+type fullDisk struct{ SnapshotStore }
+
+func (d fullDisk) Create(write func(io.Writer) (string, error)) error {
+	if _, err := write(io.Discard); err != nil {
+		return err
+	}
+	return errors.New("no space left on device")
+}
+
+// After StartConcurrent, a snapshot is a file, and the leader's answers queue behind its blocks. A read waits for the
+// download, but not for one attempt after another.
+func TestReadWaitsForOneDownloadOfASnapshotFile(t *testing.T) {
+	for name, want := range map[string]error{"stored": nil, "disk is full": ErrNoLeader} {
+		t.Run(name, func(t *testing.T) {
+			withWorkers(t, func(t *testing.T, c *workerCluster) {
+				t.Cleanup(c.emptyLinks)
+				c.configure = func(cfg *Config) { cfg.SnapshotBytes = -1 }
+				c.net.extra = func(_, _ raft.ID, _ []byte) time.Duration { return 0 }
+				c.three()
+				leader := c.leader()
+				away := c.others(leader)[0]
+				away.crash()
+				for range 64 {
+					c.propose(leader, strings.Repeat("x", 32<<10))
+				}
+				time.Sleep(time.Second)
+				c.mustSnapshot(leader)
+				isFull := want != nil
+				// With a full disk the answers overtake the blocks, so that the leader's silence does not end the read.
+				distantNetwork{roundTrip: 100 * time.Millisecond}.lowBandwidthPort(c.cluster, 6<<10, isFull)
+				if isFull {
+					c.launch = func(cfg Config) (*Node, error) {
+						return StartConcurrent(cfg, fullDisk{c.stores[away.id]})
+					}
+				}
+				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+				defer cancel()
+				began := c.clock.Now()
+				_, err := c.start(away.id).Read(ctx)
+				if took := c.clock.Now() - began; !errors.Is(err, want) || took < 2*ProposeTimeout {
+					t.Errorf("after %v: %v, want %v", took, err, want)
 				}
 			})
 		})

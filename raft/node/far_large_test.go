@@ -15,6 +15,8 @@ import (
 // frames are fragmented, and each fragment counts as activity at both ends. If loose is set, short Raft messages
 // overtake large frames.
 func (d distantNetwork) lowBandwidthPort(c *cluster, window int, loose bool) {
+	c.net.mu.Lock() // servers may be running
+	defer c.net.mu.Unlock()
 	if loose {
 		c.net.unordered = wire.MayOvertake
 	}

@@ -129,6 +129,7 @@ func (w *worker) requestBlocks(f *fetch) {
 // installFetched installs a snapshot whose file is durable.
 func (w *worker) installFetched(f *fetch, err error) {
 	now := w.n.now()
+	w.n.backlog.isUnwritable = err != nil
 	if err != nil {
 		w.endFetch()
 		w.fetchAgain = now + fetchTimeout
@@ -164,6 +165,7 @@ func (w *worker) handleBlock(now time.Duration, frame wire.Frame) {
 		f.blockQueue <- b.Data
 		f.received++
 		f.requested, f.movedAt = max(f.requested, f.received), now
+		w.n.noteSnapshotPart(now, f.Index, f.received*machine.BlockSize)
 	default:
 		return
 	}
