@@ -102,12 +102,14 @@ func (l *sharedList) waitForServer(tb *listTab) {
 }
 
 // remember adds a tab's items to those that its browser must show again. A tab that ends without leave() may not have
-// stored that its last item is committed.
+// stored that its last item is committed. It also shows committed entries that its own disk is still writing.
 func (l *sharedList) remember(u *listUser, tb *listTab, withLast bool) {
 	var shown []string
 	tb.eval("shown ?? []", &shown)
 	if !withLast && len(shown) > 0 {
-		shown = shown[:len(shown)-1]
+		var unsaved int
+		tb.eval("tabraft.fresh().then((state) => Math.max(0, state.lastApplied - state.durableIndex))", &unsaved)
+		shown = shown[:max(0, len(shown)-1-unsaved)]
 	}
 	if len(shown) > len(u.seen) {
 		u.seen = shown
