@@ -83,8 +83,8 @@ var queries = map[string]call{
 	// entries(): Promise<Record<string, string>>
 	//
 	// Resolves to this server's copy of the key-value store. Unlike get() it may be stale, but the first call waits
-	// until the copy has caught up. In a paused room it gives the stored copy, after up to 5 s. It rejects if the server
-	// is stopped, or is not admitted in that time.
+	// until the copy has caught up. If the room is paused or no leader answers, it gives the stored copy, after up to
+	// 5 s. It rejects if the server is stopped, or is not admitted in that time.
 	//
 	// The copy includes this page's acknowledged writes, except one that took 5 s or more.
 	"entries": {do: func(s *tab.Server, _ arguments) (any, error) {
