@@ -87,12 +87,18 @@ func startMembers(t *testing.T, n int) []*member {
 	t.Helper()
 	all := newMembers(t, n)
 	start(all...)
-	all[0].write("green")
+	writeToAll(t, all, "green")
+	return all
+}
+
+// writeToAll commits a command, and waits until every server has stored it, and not only a majority.
+func writeToAll(t *testing.T, all []*member, command string) {
+	t.Helper()
+	all[0].write(command)
 	for _, m := range all {
-		m.want("green")
+		m.want(command)
 		fixture.Eventually(t, "it is stored", func() bool { st := m.Status(); return st.DurableIndex == st.LastIndex })
 	}
-	return all
 }
 
 // install replaces the server's key and certificate files. Extra certificates are appended after the server's own.

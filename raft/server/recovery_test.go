@@ -38,7 +38,7 @@ func powerCut(t *testing.T, fault func(t *testing.T, dir, old string)) []*member
 	_, err := all[1].Snapshot(t.Context())
 	must.Succeed(t, err)
 	all[1].write(strings.Repeat("long ", 1000))
-	all[1].write("green")
+	writeToAll(t, all, "green")
 	stop(all[2], all[1])
 	old := t.TempDir()
 	must.Succeed(t, os.CopyFS(old, os.DirFS(all[1].cfg.Dir)))
