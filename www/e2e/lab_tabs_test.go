@@ -64,9 +64,9 @@ func TestLabInTwoTabs(t *testing.T) {
 
 	t.Run("the last edit of a closed tab is kept", func(t *testing.T) {
 		two.writeWord("stored")
-		// The closing tab cannot store its edit, because its reads of the database get no answer.
-		two.leaveBy(`IDBObjectStore.prototype.get = () => ({}), lab.write("word.go", "package raft // last\n"),
-			location.assign("about:blank")`)
+		// The closing tab cannot store its edit, because the browser aborts its transactions.
+		two.leaveBy(`IDBObjectStore.prototype.get = function () { return this.transaction.abort(), {} },
+			lab.write("word.go", "package raft // last\n"), location.assign("about:blank")`)
 		one.front()
 		one.waitWord("last")
 		one.waitStored("last")
